@@ -63,6 +63,7 @@ HELM-1: helm install brings the controller, the provisioner, and the name of the
 KIT-1: Tests get a cluster of kind with OpenBao, MinIO, fake-gcs-server and Azurite from a TypeScript harness.
 KIT-2: make e2e shows backups, retention and snapshots before updates with every provider.
 KIT-3: make conformance gives each promise here a verdict, for people and for programs, and fails if one is not kept.
+SHAMIR-1: rehearse, recover and compare open a backup with a Shamir seal with its unseal keys, and never show one.
 REC-1: kubectl openbao recover brings a single secret back from a backup with the user's own token, and shows nothing that this token may not read.
 REC-2: kubectl openbao card shows without secrets where the latest backup is, which seal key it needs, and how to restore it without Kubernetes.
 COPY-1: backup-executor copy copies backups between any two of S3, Google, Azure and a folder, and a copy restores the secrets.

@@ -52,6 +52,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/executor/store-faults.test.ts': 2,
   'integration/sandbox/own-files.test.ts': 1,
   'integration/sandbox/fit.test.ts': 3,
+  'integration/sandbox/shamir.test.ts': 4,
   'integration/sandbox/live-cluster.test.ts': 1,
   'integration/stores/s3-contract.test.ts': 2,
   'integration/stores/proxy.test.ts': 3,

@@ -237,6 +237,8 @@ const resultSchema = z.looseObject({
   unused: z.boolean().optional().catch(undefined),
   /** For a failed `verify latest`: set if there are several candidates, of which one has to be named. Missing from older executors. */
   ambiguous: z.boolean().optional().catch(undefined),
+  /** For a failed `recover` or `compare`: how many unseal keys the backup needs. Missing from older executors. */
+  unsealKeysNeeded: z.int().positive().optional().catch(undefined),
   /** The backup that replaced the data; `proven` if the run saw that the old data is gone. */
   restored: z.object({ key: z.string(), proven: z.boolean() }).optional().catch(undefined),
   rehearsal: rehearsalSchema.optional().catch(undefined),

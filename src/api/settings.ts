@@ -174,6 +174,15 @@ export const SETTINGS = {
       'configuration of the servers, as their -config takes it (HCL or JSON, a file or a folder), of which only the seal and its plugin are used, or the key file of kubectl openbao seal-key save; without it the sandbox stays sealed',
     parse: text,
   },
+  unsealKeysFile: {
+    flag: 'unseal-keys-file',
+    value: 'FILE',
+    env: 'REHEARSAL_UNSEAL_KEYS_FILE',
+    description:
+      'unseal keys of a backup with a Shamir seal: one to a line, or the output of bao operator init as text or JSON; - is standard input',
+    default: 'asked for on a terminal',
+    parse: text,
+  },
   pluginDir: {
     flag: 'plugin-dir',
     value: 'DIR',
@@ -188,7 +197,7 @@ export const SETTINGS = {
     env: 'REHEARSAL_SECRET',
     field: 'spec.backup.rehearsal.secretPath',
     description:
-      'API path of a secret that has to be in the backup, such as secret/data/canary; needs --seal-file',
+      'API path of a secret that has to be in the backup, such as secret/data/canary; needs --seal-file or unseal keys',
     parse: text,
   },
   verifiedLast: {

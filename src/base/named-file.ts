@@ -10,9 +10,13 @@ export function isFileContent(text: string): boolean {
   return CONTENT.test(text);
 }
 
-/** Hides a token, or the content of a file, that was given in place of a path. */
+/** A share of a Shamir seal, in base64 or hex. Few paths have this length without a dot or a dash. */
+const UNSEAL_KEY = /(^|[\s,])([A-Za-z0-9+/]{44}|[0-9a-fA-F]{66})($|[\s,])/;
+
+/** Hides a token, a key, or the content of a file, that was given in place of a path. */
 export function withoutToken(text: string): string {
   if (isFileContent(text)) return '<the content of a file, not its name>';
+  if (UNSEAL_KEY.test(text)) return '<what looks like a key, not the name of a file>';
   return /^(hv)?[sb]\.[\w-]{24,}(\.\w+)?$/.test(text) ? '<a token, not the name of a file>' : text;
 }
 

@@ -1,5 +1,9 @@
 import { createInterface } from 'node:readline/promises';
+import { Writable } from 'node:stream';
 import { Failure } from './failure.ts';
+
+/** Where a program asks. */
+export type Terminal = Pick<NodeJS.Process, 'stdin' | 'stderr'>;
 
 /** A confirmation prompt before something is replaced. */
 export interface Question {
@@ -16,7 +20,7 @@ export interface Question {
  */
 export async function confirm(
   { prompt, expected, otherwise }: Question,
-  { stdin, stderr }: Pick<NodeJS.Process, 'stdin' | 'stderr'>,
+  { stdin, stderr }: Terminal,
   signal: AbortSignal,
 ): Promise<void> {
   if (!stdin.isTTY) {
@@ -32,5 +36,34 @@ export async function confirm(
     if (given.trim() !== expected) throw new Failure('interrupted', otherwise);
   } finally {
     lines.close();
+  }
+}
+
+/**
+ * Asks for one line after the other, without showing what is typed. An empty line ends it.
+ * @throws {Failure} `interrupted` for Ctrl-C and Ctrl-D
+ */
+export async function askHidden(
+  prompts: readonly string[],
+  { stdin, stderr }: Terminal,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const reader = createInterface({ input: stdin, output: nowhere, terminal: true, historySize: 0, signal });
+  // Unlike a question, the iterator keeps lines that are pasted at once.
+  const lines = reader[Symbol.asyncIterator]();
+  const answers: string[] = [];
+  try {
+    for (const prompt of prompts) {
+      stderr.write(`${prompt}: `);
+      const line = await lines.next();
+      stderr.write('\n');
+      if (line.done === true) throw new Failure('interrupted', 'stopped at the prompt');
+      if (line.value.trim() === '') break;
+      answers.push(line.value);
+    }
+    return answers;
+  } finally {
+    reader.close();
   }
 }

@@ -38,8 +38,8 @@ export interface UsedSandbox {
   readonly server: Server;
   readonly input: ServerInput;
   readonly token: string;
-  /** Its only unseal or recovery key. */
-  readonly key: string;
+  /** As many unseal or recovery keys as it needs. */
+  readonly keys: readonly string[];
 }
 
 /**
@@ -50,7 +50,7 @@ export interface UsedSandbox {
  * @param entries the keys and audit tables of the backup, as stored in `state.bin`
  */
 export async function readAuditDevices(sandbox: UsedSandbox, entries: Buffer): Promise<string[]> {
-  const { server, input, key } = sandbox;
+  const { server, input, keys } = sandbox;
   const { signal } = input;
   await sendSnapshot(server.node, sandbox.token, snapshotOf(Buffer.concat([entries, BROKEN_MOUNTS])), signal);
   await poll(server, TIMEOUT, signal, () =>
@@ -58,7 +58,7 @@ export async function readAuditDevices(sandbox: UsedSandbox, entries: Buffer): P
   );
   await server[Symbol.asyncDispose]();
   await using recovery = await startServer({ ...input, isRecovery: true });
-  const token = await makeRecoveryToken(recovery.node, key, signal);
+  const token = await makeRecoveryToken(recovery.node, keys, signal);
   const devices: string[] = [];
   for (const table of usedAuditTables(entries)) {
     const raw = rawSchema.parse(await recovery.node.request('GET', `sys/raw/${table}`, { token, signal }));

@@ -84,6 +84,6 @@ async function migrate(started: Server, key: string, signal: AbortSignal): Promi
   await using server = started;
   await server.node.request('PUT', 'sys/unseal', { body: { key, migrate: true }, signal });
   await waitUntilActive(server, undefined, signal);
-  const token = await makeRootToken(server.node, key, signal);
+  const token = await makeRootToken(server.node, [key], signal);
   return await readCoreEntries(await takeSnapshot(server.node, token, signal), SEAL_ENTRIES);
 }

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { UnsealKeys } from '../api/unseal-keys.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import type { Health, OpenBaoNode } from '../openbao/node.ts';
 import type { VerifiedArchive } from '../snapshot/archive.ts';
@@ -10,6 +11,7 @@ import { initialize, initializeWithSeal, makeRootToken, sendSnapshot } from './r
 import { rewriteBackup, type BackupSetup } from './rewrite-backup.ts';
 import { sealStanzas, unsetVariableHint, type Seal } from './seal-configuration.ts';
 import { startServer, waitUntilActive, waitUntilSealed, type Server } from './server.ts';
+import { unsealWith } from './unseal.ts';
 import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
 
 /** Input of {@link openSandbox}. */
@@ -24,6 +26,8 @@ export interface SandboxInput {
   readonly folder: string;
   /** Seal of the cluster that was backed up; undefined if it is a Shamir seal, or is not known. */
   readonly seal: Seal | undefined;
+  /** For a Shamir seal, which stays sealed without them. */
+  readonly unsealKeys?: UnsealKeys | undefined;
   /** Environment variables for the seal. */
   readonly env: Readonly<Record<string, string>>;
   /** The command that repeats the run in our image, for a machine that cannot run a sandbox. */
@@ -60,7 +64,9 @@ interface Sent {
 }
 
 interface Loaded extends Sent {
-  readonly open?: { readonly token: string; readonly clusterId: string; readonly key: string };
+  /** The process that has the data. */
+  readonly server: Server;
+  readonly open?: { readonly token: string; readonly clusterId: string; readonly keys: readonly string[] };
 }
 
 /**
@@ -101,11 +107,12 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
     folder,
     confine: withoutNetwork,
   };
-  const server = resources.use(await startServer(serverInput));
+  const start = async (): Promise<Server> => resources.use(await startServer(serverInput));
+  const empty = await start();
+  input.requireFit?.(await empty.node.health(signal));
+  const loading = isStatic ? loadWithStaticSeal(empty, input) : loadWithShamir(empty, start, migrated, input);
+  const { server, archive, setup, added, open } = await loading;
   const { node } = server;
-  input.requireFit?.(await node.health(signal));
-  const loading = isStatic ? loadWithStaticSeal(server, input) : loadWithShamir(server, migrated, input);
-  const { archive, setup, added, open } = await loading;
   if (open !== undefined) await requireAnyEngine({ node, token: open.token, signal }, archive);
   const auditDevices = async (): Promise<string[] | undefined> => {
     if (usedAuditTables(setup.coreEntries).length === 0) return [];
@@ -129,7 +136,11 @@ async function loadWithStaticSeal(server: Server, input: SandboxInput): Promise<
     keyHint: keyHint(sent.archive),
     maker: input.maker,
   });
-  return { ...sent, open: { clusterId, key, token: await makeRootToken(node, key, signal) } };
+  return {
+    ...sent,
+    server,
+    open: { clusterId, keys: [key], token: await makeRootToken(node, [key], signal) },
+  };
 }
 
 /** Names the static key that a backup needs. After a change of keys, that can still be the earlier one. */
@@ -140,25 +151,35 @@ function keyHint({ sealKeyId, rootKeyId = sealKeyId }: VerifiedArchive): string 
     : `Its root key is still encrypted with the earlier seal key ${rootKeyId}: give that as previous_key_id and previous_key of the seal.`;
 }
 
-/** @param migrated undefined leaves the sandbox sealed; a failure is thrown once it is known that the backup itself is not damaged */
+/**
+ * Without a migrated seal or unseal keys, the sandbox stays sealed.
+ * @param migrated a failure is thrown once it is known that the backup itself is not damaged
+ */
 async function loadWithShamir(
-  server: Server,
+  empty: Server,
+  start: () => Promise<Server>,
   migrated: MigratedSeal | Failure | undefined,
   input: SandboxInput,
 ): Promise<Loaded> {
-  const { node } = server;
   const { signal } = input;
-  const { token } = await initialize(node, 'shamir', signal);
-  const initialId = await waitUntilActive(server, undefined, signal);
+  const { token } = await initialize(empty.node, 'shamir', signal);
+  await waitUntilActive(empty, undefined, signal);
   const added = migrated === undefined || migrated instanceof Failure ? Buffer.alloc(0) : migrated.entries;
-  const sent = await sendBackup(node, token, added, input);
-  if (migrated === undefined) return sent;
+  const sent = await sendBackup(empty.node, token, added, input);
   if (migrated instanceof Failure) throw migrated;
-  const { unsealKey: key } = migrated;
-  await waitUntilSealed(server, signal);
-  await node.request('PUT', 'sys/unseal', { body: { key }, signal });
-  const clusterId = await waitUntilActive(server, initialId, signal, { maker: input.maker });
-  return { ...sent, open: { clusterId, key, token: await makeRootToken(node, key, signal) } };
+  const given = migrated === undefined ? input.unsealKeys : { keys: [migrated.unsealKey], threshold: 1 };
+  if (given === undefined) return { ...sent, server: empty };
+  await waitUntilSealed(empty, signal);
+  // A server keeps its number of shares in memory, and refuses those of the backup until it restarts.
+  await empty[Symbol.asyncDispose]();
+  const server = await start();
+  const keys = await unsealWith(server.node, given, signal);
+  const clusterId = await waitUntilActive(server, undefined, signal, { maker: input.maker });
+  return {
+    ...sent,
+    server,
+    open: { clusterId, keys, token: await makeRootToken(server.node, keys, signal) },
+  };
 }
 
 async function sendBackup(

@@ -1,14 +1,11 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import process from 'node:process';
 import { SERVER_ENV } from '../../api/cluster/rehearsal.ts';
 import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
 import { shellWord } from '../../base/shell.ts';
 import { withoutPassword } from '../../base/urls.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
-import type { BackupFacts } from '../../snapshot/facts.ts';
-import { sandboxSettings } from '../config/sandbox.ts';
-import { ambiguousFiles, filesOf, replacedOptions } from '../config/sandbox-seal.ts';
+import { filesOf } from '../config/sandbox-seal.ts';
 import type { SandboxSettings } from '../operations/open-backup.ts';
 import { hasStore } from './backup-source.ts';
 import type { CommandInput } from './command.ts';
@@ -24,23 +21,6 @@ const WRITTEN: ReadonlySet<string> = new Set(['reportFile', 'metricsFile'] satis
 const OTHER_VARIABLES = /^((AWS|AZURE|GOOGLE)_\w+|(BAO|VAULT)_(NAMESPACE|SEAL_TYPE|ADDR))$/;
 /** Folders in which the libraries of the clouds look for a login. */
 const LOGIN_FOLDERS = ['.aws', '.config/gcloud'];
-
-/** Reads the settings of a command's sandboxes, with the advice for a machine that cannot run any. */
-export function sandboxSettingsFor(
-  input: Input & Pick<CommandInput, 'log'>,
-): (facts: BackupFacts) => SandboxSettings {
-  const { settings, env } = input;
-  return (facts) => {
-    const sandbox = sandboxSettings(settings, env, facts);
-    if (settings.jobName !== undefined) return sandbox;
-    const { seal } = sandbox;
-    if (seal !== undefined && settings.sealFile !== undefined) {
-      const warnings = [...ambiguousFiles(seal, settings.sealFile), ...replacedOptions(seal, sandbox.env)];
-      for (const line of warnings) input.log(`warning: ${line}`);
-    }
-    return { ...sandbox, containerCommand: () => containerCommand(input, sandbox, process) };
-  };
-}
 
 /**
  * The command that repeats this run in our image: as the same user, with the same paths and variables. It names variables, but

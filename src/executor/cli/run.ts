@@ -3,6 +3,7 @@ import { CRON_JOB_VARIABLE, NOTIFY_VARIABLES } from '../../api/notify.ts';
 import { requirePermit } from '../../api/permit.ts';
 import type { Settings } from '../../api/settings.ts';
 import { withoutSecrets } from '../../api/target.ts';
+import { NeedsUnsealKeys } from '../../api/unseal-keys.ts';
 import { asFailure, Failure, sentence } from '../../base/failure.ts';
 import { withoutToken } from '../../base/named-file.ts';
 import { withoutPassword } from '../../base/urls.ts';
@@ -47,7 +48,7 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   for (const warning of warningsOf(command, given)) output.log(`warning: ${warning}`);
   const { result, ...ended } = await attempt(command, input, { ...given, output, signal: stop.signal });
   const failure = ended.failure && output.reworded(ended.failure);
-  const report = reportOf(command.name, result, failure);
+  const report = { ...reportOf(command.name, result, failure), ...needsOf(ended.failure) };
   output.finish(report, result, failure);
   saveReport(settings.reportFile, fitReport(report), output);
   const run = {
@@ -63,6 +64,10 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   await writeMetrics(command.settings.includes('metricsFile') ? settings : {}, run, output);
   await reportToUrls(command, input, { report, settings, output });
   return failure?.exitCode ?? 0;
+}
+
+function needsOf(failure: Failure | undefined): { readonly unsealKeysNeeded?: number } {
+  return failure instanceof NeedsUnsealKeys ? { unsealKeysNeeded: failure.threshold } : {};
 }
 
 function warningsOf(

@@ -19,6 +19,7 @@ import { readSeal, requireAddress, requireReferences, requireType } from './sand
 export const SANDBOX_SETTINGS = [
   'serverBinary',
   'sealFile',
+  'unsealKeysFile',
   'pluginDir',
   'workDir',
 ] as const satisfies SettingName[];

@@ -199,7 +199,8 @@ function whySealed(
 ): Pick<ReportedRehearsal, 'reason' | 'why'> {
   const reason = type === 'shamir' ? 'ShamirSeal' : type === DEVICE_SEAL ? 'DeviceSeal' : 'NoSealFile';
   const why = {
-    ShamirSeal: 'the cluster has a Shamir seal: only people with its unseal keys can open the sandbox',
+    ShamirSeal:
+      'the cluster has a Shamir seal: only people with its unseal keys can open the sandbox, with backup-executor rehearse --unseal-keys-file',
     DeviceSeal: `the ${type} seal needs a device and its library: run backup-executor rehearse --seal-file on a machine that has both`,
     NoSealFile: `the ${type} seal of the cluster is not configured for rehearsals`,
   }[reason];

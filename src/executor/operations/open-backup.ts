@@ -1,3 +1,4 @@
+import { NeedsUnsealKeys } from '../../api/unseal-keys.ts';
 import { Failure } from '../../base/failure.ts';
 import { openSandbox, type SandboxInput } from '../../sandbox/sandbox.ts';
 import { requireFacts, type BackupFacts } from '../../snapshot/facts.ts';
@@ -6,10 +7,16 @@ import type { Candidate } from '../repository/select.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 
 /** The part of a sandbox's input that comes from the settings. */
-export type SandboxSettings = Pick<
+export interface SandboxSettings extends Pick<
   SandboxInput,
-  'program' | 'maker' | 'requireFit' | 'folder' | 'seal' | 'env' | 'containerCommand'
->;
+  'program' | 'maker' | 'requireFit' | 'folder' | 'seal' | 'unsealKeys' | 'env' | 'containerCommand'
+> {
+  /** How many unseal keys a backup with a Shamir seal needs. */
+  readonly threshold?: number | undefined;
+}
+
+/** Gives the settings for one backup. It may ask for unseal keys. */
+export type SettingsFor = (manifest: BackupFacts, reader: SnapshotReader) => Promise<SandboxSettings>;
 
 /** A backup to open, which need not have a manifest. */
 export interface SandboxCandidate extends Pick<Candidate, 'skipped'> {
@@ -25,12 +32,12 @@ export type WithSandbox = <T>(
 /** Opens backups for reading. A backup that stays sealed is a `config` failure. */
 export function sandboxOpener(
   reader: SnapshotReader,
-  settingsFor: (manifest: BackupFacts) => SandboxSettings,
+  settingsFor: SettingsFor,
   signal: AbortSignal,
 ): WithSandbox {
   return async (manifest, read) => {
-    const settings = settingsFor(manifest);
-    if (settings.seal === undefined) throw sealed(manifest);
+    const settings = await settingsFor(manifest, reader);
+    if ((settings.seal ?? settings.unsealKeys) === undefined) throw sealed(manifest, settings);
     const sandbox = await openSandbox({
       ...settings,
       chunks: () => reader.read(manifest.key, signal),
@@ -39,7 +46,7 @@ export function sandboxOpener(
     });
     try {
       requireFacts(manifest, sandbox.archive);
-      if (sandbox.open === undefined) throw sealed(manifest);
+      if (sandbox.open === undefined) throw sealed(manifest, settings);
       const { token, clusterId } = sandbox.open;
       return await read({ node: sandbox.node, token, clusterId, time: manifest.finished, signal });
     } finally {
@@ -48,17 +55,13 @@ export function sandboxOpener(
   };
 }
 
-function sealed({ key, seal }: BackupFacts): Failure {
-  const isShamir = seal.type === 'shamir';
+function sealed({ key, seal }: BackupFacts, { threshold }: SandboxSettings): Failure {
+  if (threshold !== undefined) return new NeedsUnsealKeys(key, threshold);
   return new Failure(
     'config',
-    isShamir
-      ? `${key}: is of a cluster with a Shamir seal, which only people with its unseal keys can open`
-      : `${key}: needs the ${seal.type} seal of the cluster, and --seal-file is missing`,
+    `${key}: needs the ${seal.type} seal of the cluster, and --seal-file is missing`,
     {
-      hint: isShamir
-        ? 'Restore it into an empty server, unseal that with these keys, and read the secret there.'
-        : 'Name the configuration file of the servers, which has the stanza seal.',
+      hint: 'Name the configuration file of the servers, which has the stanza seal. Unseal and recovery keys do not open such a backup.',
     },
   );
 }

@@ -8,14 +8,14 @@ import { requireChecksumKey } from '../inspect/checksum-key.ts';
 import { examineSandbox } from '../inspect/examine-sandbox.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
-import { withKey, type SandboxCandidate, type SandboxSettings } from './open-backup.ts';
+import { withKey, type SandboxCandidate, type SandboxSettings, type SettingsFor } from './open-backup.ts';
 
 /** What a rehearsal works with. */
 export interface RehearsalInput {
   readonly reader: SnapshotReader;
   /** The newest backup first: an older one is used only if the one before it is damaged. */
   readonly backups: AsyncIterable<SandboxCandidate>;
-  readonly settingsFor: (manifest: BackupFacts) => SandboxSettings;
+  readonly settingsFor: SettingsFor;
   /** API path of a secret that has to be there. */
   readonly secret: string | undefined;
   /** The user's namespace, in which `secret` is looked for too. */
@@ -81,10 +81,10 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
   let found: Partial<ReportedRehearsal> = {};
   let failure: Failure | undefined;
   let sandbox: Sandbox | undefined;
-  const began = performance.now();
   try {
     log(`restoring ${key} into a sandbox without a network`);
-    const settings = input.settingsFor(manifest);
+    const settings = await input.settingsFor(manifest, reader);
+    const began = performance.now();
     sandbox = await openSandbox({
       ...settings,
       chunks: async () => counted(await reader.read(key, signal), (read) => progress(read, manifest.bytes)),

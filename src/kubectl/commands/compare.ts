@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { readCompared, type Compared } from '../../api/difference.ts';
+import { unsealKeySource, type UnsealKeySource } from '../../api/unseal-keys.ts';
 import { Failure } from '../../base/failure.ts';
 import { helpText } from '../../base/help.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -12,6 +13,7 @@ import { withLiveServer } from '../live/session.ts';
 import { findAppliedCluster } from '../state/applied-cluster.ts';
 import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
 import { clusterArgument, type Context } from './context.ts';
+import { unsealKeysOption, type UnsealKeysFlag } from './unseal-keys.ts';
 
 /** A token that may read snapshots can read all data, and so may see all names. */
 const SNAPSHOT = 'sys/storage/raft/snapshot';
@@ -24,6 +26,7 @@ export function compareCommand(context: Context): Command {
     .argument('<KEY>', 'key or ID of the other backup')
     .addArgument(clusterArgument())
     .addOption(asOfOption())
+    .addOption(unsealKeysOption())
     .addHelpText(
       'after',
       helpText({
@@ -33,13 +36,16 @@ export function compareCommand(context: Context): Command {
         ],
       }),
     )
-    .action(async (one: string, other: string, name: string | undefined, options: AsOfFlag) => {
-      const args = [...asOfFlags(options), '--', one, other];
-      const access = await context.connect('change');
-      const cluster = await findAppliedCluster(access, name, context);
-      const compared = await compare(access, cluster, args, context);
-      context.output(compared, () => describeCompared(compared));
-    });
+    .action(
+      async (one: string, other: string, name: string | undefined, options: AsOfFlag & UnsealKeysFlag) => {
+        const args = [...asOfFlags(options), '--', one, other];
+        const unsealKeys = unsealKeySource(options.unsealKeysFile, context.process, context.signal);
+        const access = await context.connect('change');
+        const cluster = await findAppliedCluster(access, name, context);
+        const compared = await compare(access, cluster, args, { ...context, unsealKeys });
+        context.output(compared, () => describeCompared(compared));
+      },
+    );
 }
 
 /**
@@ -50,7 +56,7 @@ async function compare(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   args: readonly string[],
-  { process, log, signal }: Context,
+  { process, log, signal, unsealKeys }: Context & { readonly unsealKeys: UnsealKeySource },
 ): Promise<Compared> {
   await withLiveServer(access, cluster, { env: process.env, log, signal }, async (live) => {
     const permissions = await readPermissions(live);
@@ -59,7 +65,11 @@ async function compare(
       hint: `Its policy needs: path "${SNAPSHOT}" { capabilities = ["read"] }`,
     });
   });
-  const { compared } = await execInSandboxPod(access, cluster, ['compare', ...args], { log, signal });
+  const { compared } = await execInSandboxPod(access, cluster, ['compare', ...args], {
+    log,
+    signal,
+    unsealKeys,
+  });
   const found = readCompared(compared);
   if (found !== undefined) return found;
   throw new Failure('config', 'the backup executor sent no result that this plugin can read', {

@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import type { Found } from '../../api/recovered-folder.ts';
 import type { Miss, RecoveredSecret, RecoveredVersion } from '../../api/recovered.ts';
+import { unsealKeySource } from '../../api/unseal-keys.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { helpText } from '../../base/help.ts';
 import { parseTime } from '../../base/parse-time.ts';
@@ -33,9 +34,10 @@ import { findAppliedCluster } from '../state/applied-cluster.ts';
 import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
 import { clusterArgument, type Context } from './context.ts';
 import { administratorLogin } from './recover-login.ts';
+import { unsealKeysOption, type UnsealKeysFlag } from './unseal-keys.ts';
 
 /** The flags of `recover`. */
-export interface RecoverOptions extends AsOfFlag, CopyFlag, FolderFlags {
+export interface RecoverOptions extends AsOfFlag, CopyFlag, FolderFlags, UnsealKeysFlag {
   readonly before?: string | undefined;
   readonly backup?: string | undefined;
 }
@@ -80,6 +82,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
     .option('--backup <key>', 'key or ID of the backup to use')
     .addOption(asOfOption())
     .addOption(copyOption())
+    .addOption(unsealKeysOption())
     .option('--secret-version <number>', 'version to recover; default: the latest in the backup')
     .option('--file <path>', 'write its values to a new JSON file instead of OpenBao')
     .option('--yes', 'do not ask for confirmation')
@@ -103,11 +106,13 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
     )
     .action(async (path: string, name: string | undefined, options: RecoverOptions) => {
       requireFolderFlags(options);
+      const unsealKeys = unsealKeySource(options.unsealKeysFile, process, signal);
       const access = await connect('change');
       const cluster = await findAppliedCluster(access, name, { log, signal });
       const inCopy = (key: string | undefined) => key && keyWith(cluster, options, key);
       const source: BackupSource = {
-        runExecutor: (args) => execInSandboxPod(access, cluster, args, { log, signal, copy: options.copy }),
+        runExecutor: (args) =>
+          execInSandboxPod(access, cluster, args, { log, signal, copy: options.copy, unsealKeys }),
         lastGood: inCopy(cluster.status?.backup?.retentionHeld?.lastGood),
         onMiss: () => notSearched(cluster.status?.backup?.earlierTargets).forEach((line) => log(line)),
       };

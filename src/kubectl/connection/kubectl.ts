@@ -23,12 +23,21 @@ export async function readKubectl(args: readonly string[], signal: AbortSignal):
   return code === 0 ? output : output + errors;
 }
 
-/** Runs kubectl and collects what it writes. The prompt of a credential plugin is also shown. */
+/**
+ * Runs kubectl and collects what it writes. The prompt of a credential plugin is also shown.
+ * @param input what it reads, instead of our standard input
+ */
 export async function runKubectl(
   args: readonly string[],
   signal: AbortSignal,
+  input?: string,
 ): Promise<{ readonly code: number; readonly output: string; readonly errors: string }> {
-  const child = spawn('kubectl', args, { stdio: ['inherit', 'pipe', 'pipe'], signal });
+  const child =
+    input === undefined
+      ? spawn('kubectl', args, { stdio: ['inherit', 'pipe', 'pipe'], signal })
+      : spawn('kubectl', args, { signal });
+  // A kubectl that ends before it has read says why.
+  child.stdin?.on('error', () => undefined).end(input);
   const hidePrompts = showPrompts(child.stderr);
   const errors: string[] = [];
   child.stderr.on('data', (chunk: string) => errors.push(chunk));

@@ -1,5 +1,6 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { readReport } from '../../api/report.ts';
+import type { UnsealKeySource } from '../../api/unseal-keys.ts';
 import { Failure, FAILURES } from '../../base/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { EXECUTOR, executorIn } from '../../model/backup/job-failure.ts';
@@ -27,7 +28,8 @@ const IDLE = [
 /**
  * Runs a command of the executor in a pod from the rehearsal template, which can open a backup.
  *
- * The pod idles and the command runs through `kubectl exec`, so that its output does not end up in the pod's log.
+ * The pod idles and the command runs through `kubectl exec`, so that its output does not end up in the pod's log. Unseal keys are sent only if
+ * the backup needs them, and through standard input: Kubernetes audits the command line.
  * @returns the report of the command
  * @throws {Failure} that of the command, or `config` for external servers without `spec.backup.rehearsal`
  */
@@ -35,7 +37,7 @@ export async function execInSandboxPod(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   [command, ...args]: readonly [string, ...string[]],
-  { log, signal, copy }: Progress & CopyFlag,
+  { log, signal, copy, unsealKeys }: Progress & CopyFlag & { readonly unsealKeys: UnsealKeySource },
 ): Promise<Readonly<Record<string, unknown>>> {
   const cronJob = await findRehearsalCronJob(access, cluster);
   // The name of a Job has at most 63 characters.
@@ -44,11 +46,18 @@ export async function execInSandboxPod(
   return withJob(access, withCopy(manifest, cluster, { copy }), signal, async (job) => {
     const pod = await untilRuns(access, job, { log, signal, startTimeout: START_TIMEOUT });
     log('opening the backup');
-    const exec = ['exec', pod, `--container=${EXECUTOR}`, ...access.flags, '--', ...PROGRAM];
-    // Keep the report out of the pod's termination message.
-    const flags = ['--output=json', '--report-file=/dev/null'];
-    const { code, output, errors } = await runKubectl([...exec, command, ...flags, ...args], signal);
-    const report = readReport(output);
+    const exec = async (input?: string) => {
+      const [stdin, file] = input === undefined ? [[], []] : [['--stdin'], ['--unseal-keys-file=-']];
+      const target = ['exec', pod, ...stdin, `--container=${EXECUTOR}`, ...access.flags, '--', ...PROGRAM];
+      // Keep the report out of the pod's termination message.
+      const flags = ['--output=json', '--report-file=/dev/null', ...file];
+      const ended = await runKubectl([...target, command, ...flags, ...args], signal, input);
+      return { ...ended, report: readReport(ended.output) };
+    };
+    const first = await exec();
+    const needed = first.report?.unsealKeysNeeded;
+    const given = needed === undefined ? undefined : await unsealKeys(needed);
+    const { code, report, errors } = given === undefined ? first : await exec(given.keys.join('\n'));
     if (code === 0 && report !== undefined) return report;
     const image = executorIn(manifest)?.image;
     throw report?.failure === undefined

@@ -1,14 +1,14 @@
 import { describeCompared } from '../../../recovery/describe-compared.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { BackupFacts } from '../../../snapshot/facts.ts';
-import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
+import { SANDBOX_SETTINGS } from '../../config/sandbox.ts';
 import { compareContents, contentsOf, type Contents } from '../../inspect/compare.ts';
-import { sandboxOpener } from '../../operations/open-backup.ts';
+import { sandboxOpener, type SettingsFor } from '../../operations/open-backup.ts';
 import { LATEST } from '../../repository/select.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { factsOf, openSource, selectFrom, type BackupSource } from '../backup-source.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command, type CommandInput } from '../command.ts';
-import { sandboxSettingsFor } from '../container-command.ts';
+import { sandboxSettingsFor } from '../sandbox-settings.ts';
 
 /** `compare`: shows how the contents of two backups differ. */
 export const compareCommand: Command = {
@@ -32,7 +32,6 @@ export const compareCommand: Command = {
     },
   ],
   run: async (input) => {
-    const { settings, env } = input;
     const keys = input.argument.split('\n');
     if (keys.length !== 2) {
       throw new Failure(
@@ -43,13 +42,12 @@ export const compareCommand: Command = {
         },
       );
     }
-    // Fail early if a setting is wrong.
-    sandboxSettings(settings, env);
+    const settingsFor = sandboxSettingsFor(input);
     const [firstKey = '', secondKey = ''] = keys;
     await using firstSource = await openSource({ ...input, argument: firstKey });
     await using secondSource = await openSource({ ...input, argument: secondKey });
-    const first = await sideOf(firstSource, input);
-    const second = await sideOf(secondSource, input);
+    const first = await sideOf(firstSource, settingsFor, input);
+    const second = await sideOf(secondSource, settingsFor, input);
     const [older, newer] = second.started < first.started ? [second, first] : [first, second];
     const compared = {
       from: older.key,
@@ -65,10 +63,10 @@ interface Side extends Pick<BackupFacts, 'key' | 'started'> {
   readonly read: () => Promise<Contents>;
 }
 
-async function sideOf(source: BackupSource, input: CommandInput): Promise<Side> {
+async function sideOf(source: BackupSource, settingsFor: SettingsFor, input: CommandInput): Promise<Side> {
   const { log, signal } = input;
   const facts = await factsOf(source, await selectFrom(source, signal), signal);
-  const withSandbox = sandboxOpener(source.reader, sandboxSettingsFor(input), signal);
+  const withSandbox = sandboxOpener(source.reader, settingsFor, signal);
   const read = (): Promise<Contents> => {
     log(`looking into ${facts.key}`);
     return withSandbox(facts, contentsOf);

@@ -5,8 +5,8 @@ import type { Found, RecoveredFolder } from '../../../api/recovered-folder.ts';
 import { requireFolderFlags, type FolderFlags } from '../../../recovery/recover-folder.ts';
 import { Failure, type FailureCode } from '../../../base/failure.ts';
 import { writePrivateFile } from '../../../base/private-file.ts';
-import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
-import { sandboxOpener } from '../../operations/open-backup.ts';
+import { SANDBOX_SETTINGS } from '../../config/sandbox.ts';
+import { sandboxOpener, type SettingsFor } from '../../operations/open-backup.ts';
 import { searchFolder, searchSecret } from '../../operations/recover.ts';
 import { backupsToSearch, findPreRestore } from '../../operations/recover-backups.ts';
 import { rollbackOf } from '../../operations/recover-discarded.ts';
@@ -22,7 +22,7 @@ import {
   type CommandInput,
   type CommandResult,
 } from '../command.ts';
-import { sandboxSettingsFor } from '../container-command.ts';
+import { sandboxSettingsFor } from '../sandbox-settings.ts';
 import { runRecoverFolder } from './recover-folder.ts';
 
 /** `recover`: gets a secret or a folder out of a backup. */
@@ -96,13 +96,14 @@ export const recoverCommand: Command = {
   asks: (options) => options.recursive === true && options.file === undefined,
   run: (input) => {
     const flags = input.options as FolderFlags;
-    const search = (path: string): Promise<Found> => searchSource(input, path);
     requireFolderFlags(flags);
     if (flags.yes === true && flags.recursive !== true) {
       throw new Failure('config', '--yes: works only with --recursive', {
         hint: 'One secret is not written to the server. Use --file=NEW-FILE instead, and run the command that it prints.',
       });
     }
+    const settingsFor = sandboxSettingsFor(input);
+    const search = (path: string): Promise<Found> => searchSource(input, settingsFor, path);
     if (flags.recursive !== true || input.options.for !== undefined) return runRecover(input, search);
     const path = secretPath(namespaceIn(input.env), input.argument);
     const find = async (): Promise<RecoveredFolder> => {
@@ -113,6 +114,7 @@ export const recoverCommand: Command = {
     return runRecoverFolder(input, flags, find, (backup) =>
       searchSource(
         { ...input, options: { ...input.options, backup, before: undefined, fallback: undefined } },
+        settingsFor,
         path,
       ),
     );
@@ -167,16 +169,14 @@ function requireJwe(format: unknown): void {
   );
 }
 
-async function searchSource(input: CommandInput, path: string): Promise<Found> {
-  const { settings, options, env, log, signal } = input;
-  // Fail early if a setting is wrong.
-  sandboxSettings(settings, env);
+async function searchSource(input: CommandInput, settingsFor: SettingsFor, path: string): Promise<Found> {
+  const { options, log, signal } = input;
   const { backup, fallback } = options;
   await using source = await openSource({ ...input, argument: typeof backup === 'string' ? backup : LATEST });
   const { repository, reader, selector } = source;
   const last = typeof fallback === 'string' ? fallback : undefined;
   const backups = candidatesOf(source, (stored) => backupsToSearch(stored, selector, last, signal), signal);
-  const withSandbox = sandboxOpener(reader, sandboxSettingsFor(input), signal);
+  const withSandbox = sandboxOpener(reader, settingsFor, signal);
   const findReplaced: SearchInput['findReplaced'] = async (mayHave) =>
     repository && (await findPreRestore(repository, selector, signal, mayHave));
   const isNamed = selector.wanted !== LATEST;

@@ -1,4 +1,5 @@
 import { tmpdir } from 'node:os';
+import process from 'node:process';
 import { namespaceIn } from '../../../recovery/kv-path.ts';
 import type { Inventory, ReportedRehearsal } from '../../../api/report.ts';
 import type { Settings } from '../../../api/settings.ts';
@@ -6,7 +7,7 @@ import { asFailure, Failure } from '../../../base/failure.ts';
 import { formatDuration } from '../../../base/units.ts';
 import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
 import { isForeignKey } from '../../../snapshot/foreign-key.ts';
-import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
+import { SANDBOX_SETTINGS } from '../../config/sandbox.ts';
 import { rehearse } from '../../operations/rehearse.ts';
 import { summarizeBackups } from '../../repository/inventory.ts';
 import type { Repository } from '../../repository/repository.ts';
@@ -14,7 +15,7 @@ import { backupsToTry, LATEST, type BackupSelector } from '../../repository/sele
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { candidatesOf, openSource } from '../backup-source.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
-import { sandboxSettingsFor } from '../container-command.ts';
+import { sandboxSettingsFor } from '../sandbox-settings.ts';
 import { withOlder } from '../rehearse-older.ts';
 
 /** `rehearse`: shows that a backup can be restored, and how long that takes. */
@@ -50,9 +51,8 @@ export const rehearseCommand: Command = {
   ],
   run: async (input) => {
     const { settings, env, now, log, progress, signal } = input;
-    // Fail early if a setting is wrong.
-    sandboxSettings(settings, env);
-    if (settings.sealFile === undefined) requireNoSecret(settings, '--seal-file is missing');
+    const settingsFor = sandboxSettingsFor(input);
+    if (!mayUnseal(settings)) requireNoSecret(settings, '--seal-file is missing');
     // Free the disk space of killed runs before it is measured.
     await sweepWorkFolders(settings.workDir ?? tmpdir(), now());
     await using source = await openSource(input);
@@ -60,7 +60,7 @@ export const rehearseCommand: Command = {
     const tried = await rehearse({
       reader: source.reader,
       backups: candidatesOf(source, (repository) => backupsToTry(repository, selector, signal), signal),
-      settingsFor: sandboxSettingsFor(input),
+      settingsFor,
       secret: settings.knownSecret,
       namespace: namespaceIn(env),
       now,
@@ -81,6 +81,10 @@ export const rehearseCommand: Command = {
   },
 };
 
+function mayUnseal({ sealFile, unsealKeysFile }: Settings): boolean {
+  return (sealFile ?? unsealKeysFile) !== undefined || process.stdin.isTTY;
+}
+
 /**
  * Fails if a known secret is to be read from a sealed sandbox. Jobs are exempt: the operator reports their level as a condition,
  * while a script sees only the exit code.
@@ -88,7 +92,7 @@ export const rehearseCommand: Command = {
 function requireNoSecret({ knownSecret, jobName }: Settings, cause: string): void {
   if (knownSecret === undefined || jobName !== undefined) return;
   throw new Failure('config', `--secret: ${knownSecret} cannot be read from a sealed sandbox: ${cause}`, {
-    hint: 'Give the seal of the servers with --seal-file, or remove --secret.',
+    hint: 'Give the keys of the servers with --seal-file, or those of a Shamir seal with --unseal-keys-file. Or remove --secret.',
   });
 }
 

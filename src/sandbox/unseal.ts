@@ -1,0 +1,49 @@
+import { OTHER_KEYS_HINT, type UnsealKeys } from '../api/unseal-keys.ts';
+import { asFailure, Failure } from '../base/failure.ts';
+import type { OpenBaoNode } from '../openbao/node.ts';
+
+/** Sets of keys that are tried. This covers five of ten. */
+const MAX_TRIES = 300;
+
+/**
+ * Unseals a server. OpenBao cannot tell which key is wrong, so if there are more than it needs, other sets are tried too.
+ * @returns the keys that did it
+ * @throws {Failure} `config` if none did
+ */
+export async function unsealWith(
+  node: Pick<OpenBaoNode, 'request'>,
+  { keys, threshold }: UnsealKeys,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  for (const some of subsets(keys, threshold).take(MAX_TRIES)) {
+    try {
+      for (const key of some) await node.request('PUT', 'sys/unseal', { body: { key }, signal });
+      return some;
+    } catch (error) {
+      if (!isWrongKey(error)) throw error;
+      await node.request('PUT', 'sys/unseal', { body: { reset: true }, signal });
+    }
+  }
+  throw keys.length > threshold
+    ? new Failure(
+        'config',
+        `no ${threshold} of the ${keys.length} unseal keys open the backup: they seem to be of another cluster, or of another time`,
+        { hint: OTHER_KEYS_HINT },
+      )
+    : new Failure('config', 'the unseal keys do not open the backup: one is wrong, or of another cluster', {
+        hint: `${OTHER_KEYS_HINT} With more than ${threshold} in --unseal-keys-file, a wrong one is left out.`,
+      });
+}
+
+function isWrongKey(error: unknown): boolean {
+  return /invalid key|message authentication failed|failed to (decrypt|compute)/i.test(
+    asFailure(error).message,
+  );
+}
+
+/** All subsets of a size. Those that need only the first items come first. */
+function* subsets<T>(items: readonly T[], size: number): Generator<T[]> {
+  for (const [at, last] of items.entries()) {
+    for (const rest of size === 1 ? [[]] : subsets(items.slice(0, at), size - 1)) yield [...rest, last];
+  }
+}
