@@ -123,6 +123,7 @@ RECOVER-2: A KV engine is enabled again as it was, and never over another engine
 RECOVER-3: recover --recursive writes only what the token may read and write, and shows names only where it may list them.
 RECOVER-4: A recovery that is interrupted reports what is left, and the same command finishes it.
 RECOVER-5: recover finds the last backup that has the path, states which one, and names an older or pre-restore backup that may have more of a folder.
+RECOVER-6: recover finds a version that the server has dropped, and names the backup from before a secret or engine was created again.
 ACCESS-1: An emergency token cannot be renewed, is readable only by its requester, and is revoked when the shell or terminal ends.
 ACCESS-2: An emergency login needs the right to edit the cluster, and gives no token without an event, which names the user where Kubernetes has verified the name.
 ACCESS-3: Setting emergencyLogin to false removes the login from OpenBao, and the operator does not bring it back without an administrator's token.

@@ -60,6 +60,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/recover/recover.test.ts': 4,
   'integration/sandbox/other-cluster.test.ts': 2,
   'integration/recover/folder.test.ts': 3,
+  'integration/recover/lost.test.ts': 2,
   'integration/quorum.test.ts': 2,
   'integration/openbao/environments.test.ts': 1,
   'integration/openbao/yielding.test.ts': 1,

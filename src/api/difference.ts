@@ -5,7 +5,11 @@ export const PARTS = ['namespaces', 'secrets engines', 'auth methods', 'policies
 /** One of {@link PARTS}. */
 export type Part = (typeof PARTS)[number];
 
+/** Categories of later executors. They have a field of their own, since older plugins refuse an unknown one in `parts`. */
+export const MORE_PARTS = ['password policies', 'metadata of secrets', 'versions of secrets'] as const;
+
 const names = z.array(z.string());
+const differenceSchema = z.object({ added: names, removed: names, changed: names });
 const comparedSchema = z.object({
   /** Key of the older backup. */
   from: z.string(),
@@ -13,7 +17,8 @@ const comparedSchema = z.object({
   to: z.string(),
   /** Their cluster IDs, if they differ. Absent from reports of older executors. */
   clusters: z.object({ from: z.string(), to: z.string() }).optional(),
-  parts: z.record(z.enum(PARTS), z.object({ added: names, removed: names, changed: names })),
+  parts: z.record(z.enum(PARTS), differenceSchema),
+  moreParts: z.partialRecord(z.enum(MORE_PARTS), differenceSchema).optional().catch(undefined),
   /** Namespaces that are `sealed` or `locked` in either backup. Absent from reports of older executors. */
   skipped: z.array(z.object({ namespace: z.string(), reason: z.string() })).optional(),
   /** Secrets and folders that OpenBao lists but does not return. Absent from reports of older executors. */

@@ -9,6 +9,9 @@ const folderSecretSchema = z.object({
   /** Number and time of its latest version, in KV version 2. */
   version: z.int().optional(),
   time: z.string().optional(),
+  /** When it was created, and when that version expires. Absent from older executors. */
+  created: z.string().optional(),
+  expires: z.string().optional(),
   /** The settings in its metadata that are not defaults. */
   metadata: valuesSchema,
   data: valuesSchema,
@@ -50,6 +53,8 @@ const folderSchema = locationSchema.extend({
   /** Whether a secret has the name of the folder. */
   hasNamesake: z.boolean(),
   older: z.array(olderBackupSchema).readonly(),
+  /** Older backups, with the names that other secrets with other values had there. Absent from older executors. */
+  recreated: z.array(olderBackupSchema).readonly().optional(),
   /** Keys of older backups that may have more and were not read. */
   unchecked: namesSchema,
   /** Keys of newer backups that have the engine at another path. */

@@ -40,6 +40,10 @@ const secretSchema = locationSchema.extend({
   moved: z.array(z.string()).readonly().optional(),
   /** Key or file of the backup whose restore has discarded the data of this one. */
   rolledBackTo: z.string().optional(),
+  /** When it was created, in KV version 2. Absent from older executors. */
+  created: z.string().optional(),
+  /** Set if older backups may have another secret at this path, with the key of one that does. */
+  earlier: z.object({ backup: z.string().optional() }).optional(),
   /** The settings in its metadata that are not defaults, by their names in the API. */
   metadata: valuesSchema,
   /** Whether the settings of its secrets engine require check-and-set. */
@@ -56,6 +60,8 @@ const missSchema = z.object({
   readPath: z.string().optional(),
   /** Set if the failure names the secrets of a folder: the API path that a token must be allowed to list. */
   listPath: z.string().optional(),
+  /** Set if no backup can have such a secret. */
+  isFinal: z.boolean().optional(),
   /** What both paths were made of, if a KV engine matched. Absent from older executors. */
   location: locationSchema.optional(),
 });

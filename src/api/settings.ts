@@ -197,7 +197,7 @@ export const SETTINGS = {
     env: 'REHEARSAL_SECRET',
     field: 'spec.backup.rehearsal.secretPath',
     description:
-      'API path of a secret that has to be in the backup, such as secret/data/canary; needs --seal-file or unseal keys',
+      'path of a secret that has to have a value in the backup, such as secret/canary or secret/data/canary; needs --seal-file or unseal keys',
     parse: text,
   },
   verifiedLast: {

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { constants, copyFileSync, linkSync, rmSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, copyFileSync, linkSync, lstatSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { Failure } from './failure.ts';
 
 /**
@@ -7,9 +8,7 @@ import { Failure } from './failure.ts';
  * @throws {Failure} `config` if the file exists, or cannot be written
  */
 export function writeNewFile(path: string, text: string): void {
-  // Other programs read it as stdout, and a file of that name is easily left behind.
-  if (path === '-')
-    throw new Failure('config', '--file: takes a path, not -', { hint: 'Keys are never printed.' });
+  requireNewFile(path);
   const partial = `${path}.${randomUUID().slice(0, 8)}.partial`;
   try {
     writeFileSync(partial, text, { flag: 'wx', mode: 0o600, flush: true });
@@ -19,14 +18,35 @@ export function writeNewFile(path: string, text: string): void {
       rmSync(partial);
     }
   } catch (error) {
-    const { code = 'error' } = error as NodeJS.ErrnoException;
-    if (code === 'ENOSPC') rmSync(partial, { force: true });
-    const problem = code === 'EEXIST' ? `${path} exists already` : `cannot write ${path} (${code})`;
-    throw new Failure('config', `--file: ${problem}`, {
-      cause: error,
-      hint: 'Name a new file in a folder that you may write. No file is ever overwritten.',
-    });
+    if ((error as NodeJS.ErrnoException).code === 'ENOSPC') rmSync(partial, { force: true });
+    throw notWritten(path, error);
   }
+}
+
+/**
+ * Fails now where {@link writeNewFile} would fail later.
+ * @throws {Failure} `config`
+ */
+export function requireNewFile(path: string): void {
+  // Other programs read it as stdout, and a file of that name is easily left behind.
+  if (path === '-')
+    throw new Failure('config', '--file: takes a path, not -', { hint: 'Keys are never printed.' });
+  try {
+    accessSync(dirname(path), constants.W_OK);
+    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return;
+  } catch (error) {
+    throw notWritten(path, error);
+  }
+  throw notWritten(path, { code: 'EEXIST' });
+}
+
+function notWritten(path: string, error: unknown): Failure {
+  const { code = 'error' } = error as NodeJS.ErrnoException;
+  const problem = code === 'EEXIST' ? `${path} exists already` : `cannot write ${path} (${code})`;
+  return new Failure('config', `--file: ${problem}`, {
+    cause: error,
+    hint: 'Name a new file in a folder that you may write. No file is ever overwritten.',
+  });
 }
 
 /** Unlike a rename, a link never replaces a file. */

@@ -19,6 +19,8 @@ export interface LeaderSearch {
   readonly timeout?: number;
   /** Refuse several active servers instead of taking the first: they belong to different clusters. */
   readonly mustBeOnly?: boolean;
+  /** For requests that a standby forwards: without the active server, take one that knows it. */
+  readonly orStandby?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -38,7 +40,7 @@ export async function findLeader(cluster: ClusterAccess, search: LeaderSearch): 
     const nodes = await nodesOf(cluster);
     const states = await statesOf(cluster, nodes, search.signal);
     const conflict = conflictIn(states, search);
-    const active = nodes[states.findIndex(({ role }) => role === 'active' && !conflict)];
+    const active = conflict ? undefined : nodes[chooseServer(states, search)];
     for (const node of nodes) if (node !== active) node.close();
     if (active) return active;
     search.signal.throwIfAborted();
@@ -47,6 +49,14 @@ export async function findLeader(cluster: ClusterAccess, search: LeaderSearch): 
     if (!mayPass(failure, conflict) || performance.now() > end) throw failure;
     await sleep(POLL_INTERVAL, search.signal);
   }
+}
+
+/** @returns -1 if none will do */
+function chooseServer(states: readonly ServerState[], { orStandby }: LeaderSearch): number {
+  const active = states.findIndex(({ role }) => role === 'active');
+  const clusters = new Set(states.flatMap(({ clusterId }) => clusterId ?? []));
+  if (active !== -1 || orStandby !== true || clusters.size > 1) return active;
+  return states.findIndex(({ role, leaderAddress }) => role === 'standby' && Boolean(leaderAddress));
 }
 
 function conflictIn(states: readonly ServerState[], { mustBeOnly }: LeaderSearch): Failure | undefined {

@@ -1,7 +1,13 @@
 import type { OlderBackup, RecoveredFolder } from '../api/recovered-folder.ts';
 import { shellWord } from '../base/shell.ts';
 import type { EngineAction } from './live/engine.ts';
-import type { FolderPlan, Gaps, SecretState } from './live/folder-plan.ts';
+import {
+  OVERWRITTEN,
+  type FolderPlan,
+  type Gaps,
+  type PlannedSecret,
+  type SecretState,
+} from './live/folder-plan.ts';
 import { printableName, warningsAbout } from './versions.ts';
 
 /** Whether a relative name may be shown. */
@@ -49,7 +55,10 @@ export function describeFolder(folder: RecoveredFolder, maySee: MaySee): string 
 const STATES: Readonly<Record<SecretState, string>> = {
   missing: 'missing',
   deleted: 'deleted',
+  expired: 'expired since',
   same: 'the same',
+  withoutMetadata: 'the same, but without metadata',
+  otherMetadata: 'the same, but with other metadata',
   changed: 'changed since',
   changedThenDeleted: 'changed since, then deleted',
   forbidden: 'not permitted',
@@ -57,21 +66,32 @@ const STATES: Readonly<Record<SecretState, string>> = {
 
 /** The lines of a plan: what the live server has, and what would be written. */
 export function describePlan(folder: RecoveredFolder, plan: FolderPlan, maySee: MaySee): string[] {
+  const namesOf = (isWanted: (secret: PlannedSecret) => boolean): string[] =>
+    plan.secrets.filter(isWanted).map(({ secret }) => secret.name);
   const rows = Object.entries(STATES).flatMap(([state, label]) => {
-    const secrets = plan.secrets.filter((each) => each.state === state);
-    const effect =
-      secrets[0]?.willWrite === true
-        ? state.startsWith('changed')
-          ? ', to be overwritten'
-          : ', to be written'
-        : '';
-    return row(
-      label + effect,
-      secrets.map(({ secret }) => secret.name),
-      maySee,
-    );
+    const effect = OVERWRITTEN.has(state) ? 'overwritten' : 'written';
+    return [
+      ...row(
+        `${label}, to be ${effect}`,
+        namesOf((each) => each.state === state && each.willWrite),
+        maySee,
+      ),
+      ...row(
+        label,
+        namesOf((each) => each.state === state && !each.willWrite),
+        maySee,
+      ),
+    ];
   });
-  return [...describeEngine(folder, plan.engine), ...rows];
+  return [
+    ...describeEngine(folder, plan.engine),
+    ...rows,
+    ...row(
+      'to be written without metadata, since your token lacks read and create on metadata/',
+      namesOf(({ losesMetadata }) => losesMetadata),
+      maySee,
+    ),
+  ];
 }
 
 function describeEngine(
@@ -123,7 +143,7 @@ export function backupFlags(older: readonly OlderBackup[], replaced?: string): s
 /** Why other backups may have more, or later values. */
 export function folderWarnings(
   folder: Pick<RecoveredFolder, 'damaged' | 'moved' | 'rolledBackTo' | 'replaced' | 'unchecked'>,
-  { older, olderDeleted }: Gaps,
+  { older, olderDeleted, recreated = [] }: Gaps,
   maySee: MaySee,
 ): string[] {
   const [unchecked] = folder.unchecked;
@@ -133,6 +153,11 @@ export function folderWarnings(
       (each) =>
         `the older backup of ${each.made} has ${countOf(each.names.length)} more${listNames(each.names, maySee)}. ` +
         `If you need them, run the command again, without --overwrite, with ${backupFlags([each])}`,
+    ),
+    ...recreated.map(
+      (each) =>
+        `${countOf(each.names.length)} created again, and the older backup of ${each.made} has the earlier values${listNames(each.names, maySee)}. ` +
+        `If you need those, recover each without --recursive, or the whole folder as it was then with --overwrite, with --backup=${shellWord(each.backup)}`,
     ),
     ...(olderDeleted.length === 0
       ? []

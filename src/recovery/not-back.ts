@@ -71,7 +71,7 @@ export function discardedNotice(
  */
 export function elsewhereNotice(
   { path, unchecked, replaced }: Pick<RecoveredFolder, 'path' | 'unchecked' | 'replaced'>,
-  { older, olderDeleted }: Pick<Gaps, 'older' | 'olderDeleted'>,
+  { older, olderDeleted, recreated = [] }: Pick<Gaps, 'older' | 'olderDeleted' | 'recreated'>,
   inReplaced: ReplacedSecrets,
 ): Notice | undefined {
   const notice = (message: string, how: string): Notice =>
@@ -90,6 +90,13 @@ export function elsewhereNotice(
     return notice(
       `older backups have ${countOf(olderDeleted.length)} more, as deleted`,
       'recover each of them without --recursive.',
+    );
+  }
+  if (recreated[0] !== undefined) {
+    const count = countOf(recreated.flatMap(({ names }) => names).length);
+    return notice(
+      `older backups have the values from before ${count} had been created again`,
+      `recover each of them without --recursive, with --backup=${shellWord(recreated[0].backup)}`,
     );
   }
   if (unchecked[0] === undefined) return undefined;

@@ -1,5 +1,6 @@
 import type { OlderBackup, RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure } from '../base/failure.ts';
+import { requireNewFile } from '../base/new-file.ts';
 import { writePrivateFile } from '../base/private-file.ts';
 import { confirm } from '../base/prompt.ts';
 import {
@@ -16,6 +17,8 @@ import type { EngineAction } from './live/engine.ts';
 import { readFolderAccess, type FolderAccess } from './live/folder-access.ts';
 import {
   gapsOf,
+  namesFromBackup,
+  OVERWRITTEN,
   planFolder,
   type FolderPlan,
   type PlannedSecret,
@@ -68,7 +71,7 @@ export interface FolderOutcome {
 }
 
 /**
- * Refuses flags that do not go together.
+ * Refuses flags that do not go together, and a file that cannot be written, before a search takes its time.
  * @throws {Failure} `config`
  */
 export function requireFolderFlags({ recursive, overwrite, secretVersion, file }: FolderFlags): void {
@@ -82,6 +85,7 @@ export function requireFolderFlags({ recursive, overwrite, secretVersion, file }
       hint: 'Remove it. One secret is overwritten after you confirm, and a file never is.',
     });
   }
+  if (file !== undefined) requireNewFile(file);
 }
 
 /**
@@ -129,7 +133,7 @@ export async function recoverFolder(
 }
 
 function overwrites({ state, willWrite }: PlannedSecret): boolean {
-  return willWrite && state !== 'missing' && state !== 'deleted';
+  return willWrite && OVERWRITTEN.has(state);
 }
 
 async function confirmPlan(
@@ -142,13 +146,6 @@ async function confirmPlan(
   warn();
   const prompt = `Type yes to write ${countOf(wanted)} there`;
   await confirm({ prompt, expected: 'yes', otherwise: 'nothing was written' }, process, signal);
-}
-
-/** The secrets that have the values of the backup once the plan is carried out. */
-function namesFromBackup({ secrets }: FolderPlan): string[] {
-  return secrets
-    .filter(({ state, willWrite }) => willWrite || state === 'same')
-    .map(({ secret }) => secret.name);
 }
 
 /** Why secrets may be missing or wrong although all that was planned is written. */
@@ -170,7 +167,7 @@ function planFailure(folder: RecoveredFolder, plan: FolderPlan, maySee: MaySee):
 export function saveFolder(
   folder: RecoveredFolder,
   file: string,
-  { may, maySee }: FolderAccess,
+  { may, maySee }: Pick<FolderAccess, 'may' | 'maySee'>,
   log: FolderTerminal['log'],
 ): FolderOutcome {
   const isAllowed = (name: string): boolean => may('read', name) && maySee(name);
@@ -231,7 +228,12 @@ function leftovers({ secrets }: FolderPlan, writes: FolderWrites | undefined, ma
     ...line(
       writes?.withoutMetadata ?? [],
       'written without the metadata of the backup',
-      'OpenBao has other metadata, or your token lacks read and create on metadata/',
+      'OpenBao has other metadata, or your token lacks read and create on metadata/. A second run with such a token adds it',
+    ),
+    ...line(
+      namesOf(secrets.filter(({ gap, willWrite }) => gap !== undefined && !willWrite)),
+      'left without the metadata of the backup',
+      'That needs update on metadata/, and --overwrite to replace other metadata',
     ),
     ...line(
       namesOf(secrets.filter(({ secret, willWrite }) => willWrite && !written.has(secret.name))),

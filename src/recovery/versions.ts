@@ -11,15 +11,20 @@ export const SAME_VALUES =
  * @throws {Failure} `config` if there is none
  */
 export function chooseVersion(
-  { path, versions }: RecoveredSecret,
+  secret: RecoveredSecret,
   number: string | boolean | undefined,
 ): RecoveredVersion {
+  const { path, versions } = secret;
   const found =
     number === undefined ? versions[0] : versions.find(({ version }) => String(version) === number);
   if (found !== undefined) return found;
   const known = versions.map(({ version }) => version ?? 'one without a number').join(', ');
   throw new Failure('config', `--secret-version: ${path} has no version ${String(number)} in this backup`, {
-    hint: `It has ${known}.`,
+    hint: [
+      `It has ${known}.`,
+      'Without --backup, the older backups of this secret are searched too.',
+      ...earlierWarning(secret).map((text) => `Also, ${text}`),
+    ].join(' '),
   });
 }
 
@@ -44,8 +49,13 @@ export function warningsAbout({
   destroyedVersion,
   moved = [],
   rolledBackTo,
-}: Pick<RecoveredSecret, 'damaged' | 'destroyedVersion' | 'moved' | 'rolledBackTo'>): string[] {
+  ...secret
+}: Pick<
+  RecoveredSecret,
+  'damaged' | 'destroyedVersion' | 'moved' | 'rolledBackTo' | 'created' | 'earlier'
+>): string[] {
   return [
+    ...earlierWarning(secret),
     ...(destroyedVersion === undefined
       ? []
       : [
@@ -60,6 +70,16 @@ export function warningsAbout({
       .slice(0, 1)
       .map((key) => `${key} is newer, and has this engine at another path: for a later value, use that path`),
     ...damaged.map((key) => `${key} is newer, but damaged or unreadable: it may have had a later value`),
+  ];
+}
+
+function earlierWarning({ created, earlier }: Pick<RecoveredSecret, 'created' | 'earlier'>): string[] {
+  if (earlier === undefined) return [];
+  const what = created === undefined ? 'its engine was enabled again' : `it was created at ${created}`;
+  return [
+    earlier.backup === undefined
+      ? `${what}: to look for an earlier secret at this path, use --before=${created ?? ''}`
+      : `${what}, and an older backup has an earlier secret at this path: for that, use --backup=${shellWord(earlier.backup)}`,
   ];
 }
 

@@ -10,7 +10,7 @@ import { confineNetwork } from './no-network.ts';
 import { initialize, initializeWithSeal, makeRootToken, sendSnapshot } from './requests.ts';
 import { rewriteBackup, type BackupSetup } from './rewrite-backup.ts';
 import { sealStanzas, unsetVariableHint, type Seal } from './seal-configuration.ts';
-import { startServer, waitUntilActive, waitUntilSealed, type Server } from './server.ts';
+import { NO_SPACE, startServer, waitUntilActive, waitUntilSealed, type Server } from './server.ts';
 import { unsealWith } from './unseal.ts';
 import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
 
@@ -81,6 +81,12 @@ export async function openSandbox(input: SandboxInput): Promise<Sandbox> {
   try {
     return await startSandbox(input);
   } catch (error) {
+    if (NO_SPACE.test(asFailure(error).message)) {
+      throw new Failure('config', `--work-dir: ${input.folder} has no space left for the sandbox`, {
+        cause: error,
+        hint: 'Free some, or name a folder on a larger volume. This shows nothing about the backup.',
+      });
+    }
     const hint = unsetVariableHint(input.seal, input.env);
     if (hint === undefined || asFailure(error).code !== 'rehearsal-failed') throw error;
     throw new Failure('rehearsal-failed', asFailure(error).message, { cause: error, hint });

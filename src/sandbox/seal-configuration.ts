@@ -46,6 +46,8 @@ export interface SealChoice {
   readonly type?: string | undefined;
   /** `BAO_SEAL_TYPE`, which replaces the type of the enabled seal, or makes one. */
   readonly override?: string | undefined;
+  /** Take only a disabled seal of that type, as after a migration from one transit key to another. */
+  readonly isDisabled?: boolean | undefined;
 }
 
 /**
@@ -68,7 +70,11 @@ export function sealIn(configuration: unknown, choice: SealChoice = {}): Seal | 
   };
 }
 
-function choose(seals: readonly SealStanza[], { type, override }: SealChoice): SealStanza | undefined {
+function choose(
+  seals: readonly SealStanza[],
+  { type, override, isDisabled }: SealChoice,
+): SealStanza | undefined {
+  if (isDisabled === true) return seals.find((each) => each.isDisabled && each.type === type);
   const written = seals.find(({ isDisabled }) => !isDisabled);
   const enabled = override ? { options: {}, ...written, type: override, isDisabled: false } : written;
   return [enabled, ...seals].find((each) => each !== undefined && each.type === type) ?? enabled;

@@ -154,6 +154,9 @@ export async function poll<T>(
 /** What OpenBao logs when the seal does not open the data that was restored. It does not retry. */
 const WITHOUT_KEY = /restore failed to get stored keys/;
 
+/** How the system reports a full disk. */
+export const NO_SPACE = /no space left|disk quota exceeded/i;
+
 /** What OpenBao logs each time that it cannot load the unsealed data. It retries forever. */
 const SETUP_FAILED = /post-unseal setup failed/g;
 /** A single failure can come from the restore that interrupts the setup. */
@@ -192,6 +195,7 @@ export async function waitUntilActive(
 /** Fails early if the log shows that waiting will not help. */
 function requireProgress(server: Server, health: Health | undefined, { keyHint, maker }: BackupHints): void {
   const errors = server.errors();
+  if (NO_SPACE.test(errors)) throw serverFailure(server, 'cannot write', RESOURCES_HINT);
   if (WITHOUT_KEY.test(errors))
     throw serverFailure(
       server,
@@ -218,7 +222,8 @@ export async function waitUntilSealed(server: Server, signal: AbortSignal): Prom
       () => undefined,
     ),
   );
-  if (isSealed === undefined) throw serverFailure(server, 'did not apply the backup', RESOURCES_HINT);
+  if (isSealed === undefined || NO_SPACE.test(server.errors()))
+    throw serverFailure(server, 'did not apply the backup', RESOURCES_HINT);
 }
 
 const RESOURCES_HINT =

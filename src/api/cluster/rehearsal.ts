@@ -38,7 +38,7 @@ export const rehearsalSchema = z.object({
   secretPath: secretPath
     .optional()
     .describe(
-      'API path of a secret that each backup must contain, such as secret/data/canary. Its value is never shown.',
+      'Path of a secret that each backup must contain, such as secret/data/canary. Its value is never shown.',
     ),
   image: nonEmptyText(
     'OpenBao image of the sandbox. The default is that of the members; with external, the version that the servers report.',

@@ -9,9 +9,11 @@ import {
 } from '../../api/seal-key-file.ts';
 import { digestOf } from '../../base/digest.ts';
 import { Failure } from '../../base/failure.ts';
+import { readText } from '../../base/given-text.ts';
 import { readRepeatably } from '../../base/named-file.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
+import { isConfigMap } from './sandbox-seal.ts';
 
 /** What is known about the seal of a backup. Empty before a backup is chosen. */
 export type SealNeeds = Partial<BackupFacts['seal']>;
@@ -27,9 +29,8 @@ const DIGEST = /^[0-9a-f]{8}$/;
  * @throws {Failure} `config` if the file is damaged, or lacks a key
  */
 export function sealOfKeyFile(path: string, needs: SealNeeds): Seal | undefined {
-  const bytes = contentOf(path);
-  if (bytes === undefined || !isManifest(bytes)) return undefined;
-  const { keys } = parseSealKeyFile(bytes, `--seal-file: ${path}`);
+  if (!isKeyFile(path)) return undefined;
+  const { keys } = parseSealKeyFile(readRepeatably(path), `--seal-file: ${path}`);
   const byId = keysById(keys);
   const options = idsToTry(needs, keys).map((id, index): KeyOption => {
     // An ID that the user has configured reveals nothing about its key.
@@ -93,11 +94,12 @@ function staticOptions([current, previous]: readonly KeyOption[]): Seal['options
   };
 }
 
-/** Undefined for a folder or an unreadable file: the reader of configurations handles those. */
-function contentOf(path: string): Buffer | undefined {
+/** False for a folder or an unreadable file: the reader of configurations handles those. */
+export function isKeyFile(path: string): boolean {
   try {
-    return readRepeatably(path);
+    const bytes = readRepeatably(path);
+    return isManifest(bytes) && !isConfigMap(readText(bytes, path, 'any'));
   } catch {
-    return undefined;
+    return false;
   }
 }

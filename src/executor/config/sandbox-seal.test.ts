@@ -34,6 +34,10 @@ test.each([
   ['capitals', STATIC.replace('seal "static"', 'Seal "Static"')],
   ['a seal in a comment', `/*\n${TRANSIT}*/\n${STATIC}`],
   ['a disabled seal', OLD_TRANSIT + STATIC],
+  [
+    'the ConfigMap of the official chart',
+    `apiVersion: v1\nkind: ConfigMap\ndata:\n  extraconfig-from-values.hcl: |-\n${STATIC.replace(/^/gm, '    ')}`,
+  ],
   ['JSON with a byte-order mark', '\uFEFF{"seal": {"static": {"current_key_id": "k1"}}}'],
 ])('the seal is found in a file with %s', (_name, content) => {
   const { type, options } = open(write('server.hcl', content), 'static').seal ?? {};
@@ -44,6 +48,7 @@ test('a folder is read as the server reads it: all HCL and JSON, and nothing els
   write('10-seal.hcl', 'seal "awskms" {}\nplugin "kms" "awskms" { command = "kms" }');
   write('20-plugins.json', '{"plugin_directory": "/plugins"}');
   write('empty.hcl', '');
+  write('blank.hcl', '\r\n');
   for (const ignored of ['seal.hcl~', '.#seal.hcl', 'seal.hcl.dpkg-old', 'server.env'])
     write(ignored, TRANSIT);
   mkdirSync(join(folder, 'old.hcl'));

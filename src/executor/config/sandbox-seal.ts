@@ -1,14 +1,19 @@
 import { accessSync, constants, existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { parseAllDocuments } from 'yaml';
+import * as z from 'zod';
 import { SERVER_ENV } from '../../api/cluster/rehearsal.ts';
 import { baoVariable } from '../../base/environment.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { readDocument } from '../../base/named-file.ts';
+import { readText } from '../../base/given-text.ts';
+import { readDocument, readRepeatably } from '../../base/named-file.ts';
+import { requireShallowYaml } from '../../base/yaml-depth.ts';
 import { joinItems, parseConfiguration, type Block } from '../../sandbox/hcl.ts';
 import { sealIn, sealsIn, type Seal } from '../../sandbox/seal-configuration.ts';
 import { fitOf } from '../../snapshot/fit.ts';
 
 const FLAG = '--seal-file';
+const CONFIGURATION_FILE = /\.(hcl|json)$/;
 const FILE_URL = 'file://';
 /** Options of the built-in seals that are plain paths. */
 const PATH_OPTIONS = /^((tls_)?(ca_cert|client_cert|client_key)|tls_ca_path|server_ca|credentials|lib)$/;
@@ -16,16 +21,24 @@ const PATH_OPTIONS = /^((tls_)?(ca_cert|client_cert|client_key)|tls_ca_path|serv
 /**
  * Reads the seal from the configuration of a server: a file, or a folder as `-config` takes it.
  * @param type of the seal under which the backup was made, if that is known
+ * @param isDisabled takes only a disabled seal of that type
  * @returns undefined if it has none, as with a Shamir seal
  * @throws {Failure} `config`
  */
-export function readSeal(path: string, env: NodeJS.ProcessEnv, type?: string): Seal | undefined {
+export function readSeal(
+  path: string,
+  env: NodeJS.ProcessEnv,
+  type?: string,
+  isDisabled = false,
+): Seal | undefined {
   const isFolder = existsSync(path) && statSync(path).isDirectory();
-  const items = (isFolder ? filesIn(path) : [path]).flatMap((file) => Object.entries(readFile(file)));
+  const items = (isFolder ? filesIn(path) : [path])
+    .flatMap(readBlocks)
+    .flatMap((block) => Object.entries(block));
   // The server ignores the case of these names.
   const configuration = joinItems(items.map(([name, value]) => [name.toLowerCase(), value]));
   requireOneSeal(path, configuration);
-  const seal = sealIn(configuration, { type, override: baoVariable(env, 'SEAL_TYPE') });
+  const seal = sealIn(configuration, { type, isDisabled, override: baoVariable(env, 'SEAL_TYPE') });
   return seal && withPaths(seal, isFolder ? path : dirname(path));
 }
 
@@ -37,20 +50,45 @@ function filesIn(folder: string): string[] {
     throw new Failure('config', `${FLAG}: ${messageOf(error)}`, { cause: error });
   }
   const files = names
-    .filter((name) => /\.(hcl|json)$/.test(name) && !name.startsWith('.#'))
+    .filter((name) => CONFIGURATION_FILE.test(name) && !name.startsWith('.#'))
     .map((name) => join(folder, name))
     .map((file) => ({ file, stats: statSync(file, { throwIfNoEntry: false }) }))
-    .filter(({ stats }) => stats?.isDirectory() !== true && stats?.size !== 0);
+    .filter(({ stats }) => stats?.isDirectory() !== true)
+    .filter(({ file }) => !isBlank(file));
   if (files.length > 0) return files.map(({ file }) => file);
   throw new Failure('config', `${FLAG}: the folder ${folder} has no .hcl or .json file`, {
     hint: 'Name what the servers get as -config.',
   });
 }
 
-function readFile(file: string): Block {
-  const text = readDocument(file, FLAG);
+/** A file that cannot be read is not known to be blank. */
+function isBlank(file: string): boolean {
   try {
-    return parseConfiguration(text);
+    return readText(readRepeatably(file), file, 'any') === '';
+  } catch {
+    return false;
+  }
+}
+
+/** Whether a text is the manifest of a ConfigMap, in which the official chart keeps the configuration. */
+export function isConfigMap(text: string): boolean {
+  return /^kind:\s*["']?ConfigMap\b|"kind"\s*:\s*"ConfigMap"/m.test(text);
+}
+
+const configMapSchema = z.object({ data: z.record(z.string(), z.string()) });
+
+function filesInConfigMap(text: string, file: string): string[] {
+  requireShallowYaml(text, `${FLAG}: ${file}`);
+  return parseAllDocuments(text, { logLevel: 'silent' })
+    .flatMap((document) => Object.entries(configMapSchema.safeParse(document.toJS()).data?.data ?? {}))
+    .flatMap(([name, content]) => (CONFIGURATION_FILE.test(name) ? [content] : []));
+}
+
+function readBlocks(file: string): Block[] {
+  const text = readDocument(file, FLAG);
+  const texts = isConfigMap(text) ? filesInConfigMap(text, file) : [text];
+  try {
+    return texts.map((each) => parseConfiguration(each));
   } catch (error) {
     throw new Failure('config', `${FLAG}: ${file}, ${messageOf(error)}`, {
       cause: error,

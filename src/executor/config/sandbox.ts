@@ -12,7 +12,7 @@ import { fitOf } from '../../snapshot/fit.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
 import type { SandboxSettings } from '../operations/open-backup.ts';
 import { sandboxEnvironment } from './sandbox-environment.ts';
-import { sealOfKeyFile, withRetiredKeys, type SealNeeds } from './sandbox-keys.ts';
+import { isKeyFile, sealOfKeyFile, withRetiredKeys, type SealNeeds } from './sandbox-keys.ts';
 import { readSeal, requireAddress, requireReferences, requireType } from './sandbox-seal.ts';
 
 /** Settings of commands that start a sandbox. */
@@ -51,7 +51,22 @@ export function sandboxSettings(
     folder,
     seal,
     env: variables,
+    disabled: disabledSeal(settings, env, seal),
   };
+}
+
+/** No backup says which of two seals of one type it needs. */
+function disabledSeal(
+  settings: Settings,
+  env: NodeJS.ProcessEnv,
+  enabled: Seal | undefined,
+): SandboxSettings['disabled'] {
+  const { sealFile } = settings;
+  if (enabled === undefined || enabled.replacedBy !== undefined || sealFile === undefined) return undefined;
+  if (isKeyFile(sealFile)) return undefined;
+  const found = readSeal(sealFile, env, enabled.type, true);
+  const seal = found && { ...found, pluginSettings: enabled.pluginSettings };
+  return seal && { seal, env: sandboxEnvironment(settings, env, seal) };
 }
 
 /** A sandbox has no data to lose, so it tries whatever a restore may force. */

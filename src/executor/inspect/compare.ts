@@ -1,11 +1,13 @@
 import { createHash } from 'node:crypto';
 import { PARTS, type Compared, type Part } from '../../api/difference.ts';
 import { apiPath, engineOf, isKv, type KvPath } from '../../recovery/kv-path.ts';
+import { changedSettings } from '../../recovery/kv-settings.ts';
 import {
   listKeys,
   namespaceState,
   readMetadata,
   readMounts,
+  readVersion,
   requestSandbox,
   wasDeleted,
   type Metadata,
@@ -14,12 +16,22 @@ import {
 import { walkFolder } from './walk-folder.ts';
 
 /** The names in a sandbox, each with a short text that changes with what it stands for. */
-export interface Contents extends Readonly<Record<Part, Map<string, string>>> {
+export interface Contents extends Readonly<Record<Part | 'password policies', Map<string, string>>> {
+  /** The secrets of KV version 2, also deleted ones. */
+  readonly histories: Map<string, SecretHistory>;
   readonly clusterId: string;
   /** Namespaces that cannot be read, with the reason. */
   readonly skipped: Map<string, string>;
   /** Secrets and folders that OpenBao lists but does not return. */
   readonly unreadable: Set<string>;
+}
+
+/** What a secret has besides its latest values. */
+interface SecretHistory {
+  readonly settings: string;
+  /** When each version that is not destroyed was written, by its number. */
+  readonly versions: ReadonlyMap<string, string>;
+  readonly latest: string;
 }
 
 /** Every namespace has these secrets engines. */
@@ -33,6 +45,8 @@ export async function contentsOf(sandbox: UnsealedSandbox): Promise<Contents> {
   >;
   const found = {
     ...parts,
+    'password policies': new Map<string, string>(),
+    histories: new Map<string, SecretHistory>(),
     clusterId: sandbox.clusterId,
     skipped: new Map<string, string>(),
     unreadable: new Set<string>(),
@@ -46,9 +60,16 @@ async function addNamespace(sandbox: UnsealedSandbox, namespace: string, found: 
   for (const [path, { type, uuid }] of await readMounts(sandbox, namespace, 'auth')) {
     if (path !== 'token/') found['auth methods'].set(namespace + path, `${type} ${uuid}`);
   }
-  for (const name of await listKeys(sandbox, `${namespace}sys/policies/acl`)) {
-    if (name !== 'root')
-      found.policies.set(namespace + name, await digestAt(sandbox, `${namespace}sys/policies/acl/${name}`));
+  for (const [part, kind] of [
+    ['policies', 'acl'],
+    ['password policies', 'password'],
+  ] as const) {
+    const folder = `${namespace}sys/policies/${kind}`;
+    for (const name of await listKeys(sandbox, folder)) {
+      // The rest of the response changes with each write, also of the same text.
+      if (name !== 'root')
+        found[part].set(namespace + name, digestOf((await dataAt(sandbox, `${folder}/${name}`))?.policy));
+    }
   }
   await addEngines(sandbox, namespace, found);
   for (const name of await listKeys(sandbox, `${namespace}sys/namespaces`)) {
@@ -70,33 +91,49 @@ async function addEngines(sandbox: UnsealedSandbox, namespace: string, found: Co
 
 async function addSecrets(sandbox: UnsealedSandbox, engine: KvPath, found: Contents): Promise<void> {
   const prefix = engine.namespace + engine.mount;
-  const unreadable = await walkFolder(sandbox, engine, async (secret, name, metadata) => {
-    const state = await (secret.engine === 2
-      ? latestVersion(sandbox, secret, metadata)
-      : digestAt(sandbox, apiPath(secret, 'data')));
-    if (state !== undefined) found.secrets.set(prefix + name, state);
+  const unreadable = await walkFolder(sandbox, engine, async (secret, name, listed) => {
+    const metadata = secret.engine === 2 ? (listed ?? (await readMetadata(sandbox, secret))) : undefined;
+    if (metadata !== undefined) found.histories.set(prefix + name, historyOf(metadata));
+    const values = await (secret.engine === 2
+      ? latestValues(sandbox, secret, metadata)
+      : dataAt(sandbox, apiPath(secret, 'data')).then((data) => data ?? ''));
+    if (values !== undefined) found.secrets.set(prefix + name, digestOf(values));
   });
   for (const name of unreadable) found.unreadable.add(prefix + name);
 }
 
-/** The version that readers get; undefined if it was deleted. */
-async function latestVersion(
-  sandbox: UnsealedSandbox,
-  secret: KvPath,
-  listed: Metadata | undefined,
-): Promise<string | undefined> {
-  const metadata = listed ?? (await readMetadata(sandbox, secret));
-  const latest = metadata?.versions[metadata.current_version];
-  if (latest === undefined || latest.destroyed || wasDeleted(sandbox, latest.deletion_time)) return undefined;
-  // A secret that was deleted with all its versions begins at 1 again.
-  return `${metadata?.current_version} ${latest.created_time}`;
+function historyOf(metadata: Metadata): SecretHistory {
+  const kept = Object.entries(metadata.versions).filter(([, { destroyed }]) => !destroyed);
+  return {
+    settings: JSON.stringify(changedSettings(metadata)),
+    versions: new Map(kept.map(([number, { created_time: time }]) => [number, time])),
+    latest: String(metadata.current_version),
+  };
 }
 
-async function digestAt(sandbox: UnsealedSandbox, path: string): Promise<string> {
-  const response = (await requestSandbox(sandbox, 'GET', path, { exact: true })) as
-    { readonly data?: unknown } | undefined;
+/** What readers get; undefined if it was deleted. A recovered secret has these values under another number and time. */
+async function latestValues(
+  sandbox: UnsealedSandbox,
+  secret: KvPath,
+  metadata: Metadata | undefined,
+): Promise<unknown> {
+  const latest = metadata?.versions[metadata.current_version];
+  if (metadata === undefined || latest === undefined) return undefined;
+  if (latest.destroyed || wasDeleted(sandbox, latest.deletion_time)) return undefined;
+  return (await readVersion(sandbox, secret, metadata.current_version, latest.deletion_time)) ?? '';
+}
+
+async function dataAt(
+  sandbox: UnsealedSandbox,
+  path: string,
+): Promise<Readonly<Record<string, unknown>> | undefined> {
+  const response = await requestSandbox(sandbox, 'GET', path, { exact: true });
+  return (response as { readonly data?: Record<string, unknown> } | undefined)?.data;
+}
+
+function digestOf(value: unknown): string {
   return createHash('sha256')
-    .update(JSON.stringify(response?.data ?? ''))
+    .update(JSON.stringify(value ?? ''))
     .digest('hex');
 }
 
@@ -104,7 +141,7 @@ async function digestAt(sandbox: UnsealedSandbox, path: string): Promise<string>
 export function compareContents(
   older: Contents,
   newer: Contents,
-): Pick<Compared, 'clusters' | 'parts' | 'skipped' | 'unreadable'> {
+): Pick<Compared, 'clusters' | 'parts' | 'moreParts' | 'skipped' | 'unreadable'> {
   const skipped = [...new Map([...older.skipped, ...newer.skipped])].map(([namespace, reason]) => ({
     namespace,
     reason,
@@ -112,29 +149,57 @@ export function compareContents(
   const isCompared = (name: string): boolean =>
     !skipped.some(({ namespace }) => name !== namespace && name.startsWith(namespace));
   const unreadable = [...older.unreadable.union(newer.unreadable)].toSorted();
-  const isReadable = (name: string): boolean =>
+  const isComparedSecret = (name: string): boolean =>
+    isCompared(name) &&
     !unreadable.some((path) => name === path || (path.endsWith('/') && name.startsWith(path)));
-  const parts = PARTS.map((part) => {
-    const [before, after] = [older[part], newer[part]];
-    const names = [...new Set([...before.keys(), ...after.keys()])]
-      .filter((name) => isCompared(name) && (part !== 'secrets' || isReadable(name)))
-      .toSorted();
-    return [
-      part,
-      {
-        added: names.filter((name) => !before.has(name)),
-        removed: names.filter((name) => !after.has(name)),
-        changed: names.filter(
-          (name) => before.has(name) && after.has(name) && before.get(name) !== after.get(name),
-        ),
-      },
-    ];
-  });
+  const parts = PARTS.map((part) => [
+    part,
+    differenceOf(older[part], newer[part], part === 'secrets' ? isComparedSecret : isCompared),
+  ]);
+  const histories = [...older.histories.keys()].filter(isComparedSecret).toSorted();
+  const hasOtherSettings = (name: string): boolean =>
+    newer.histories.has(name) && newer.histories.get(name)?.settings !== older.histories.get(name)?.settings;
   const [from, to] = [older.clusterId, newer.clusterId];
   return {
     ...(from !== to && { clusters: { from, to } }),
     parts: Object.fromEntries(parts) as Compared['parts'],
+    moreParts: {
+      'password policies': differenceOf(older['password policies'], newer['password policies'], isCompared),
+      'metadata of secrets': { added: [], removed: [], changed: histories.filter(hasOtherSettings) },
+      'versions of secrets': {
+        added: [],
+        removed: histories.flatMap((name) => lostVersions(name, older, newer)),
+        changed: [],
+      },
+    },
     skipped,
     unreadable,
   };
+}
+
+function differenceOf(
+  before: ReadonlyMap<string, string>,
+  after: ReadonlyMap<string, string>,
+  isCompared: (name: string) => boolean,
+): Compared['parts'][Part] {
+  const names = [...new Set([...before.keys(), ...after.keys()])].filter(isCompared).toSorted();
+  return {
+    added: names.filter((name) => !before.has(name)),
+    removed: names.filter((name) => !after.has(name)),
+    changed: names.filter(
+      (name) => before.has(name) && after.has(name) && before.get(name) !== after.get(name),
+    ),
+  };
+}
+
+/** The versions of a secret that only the older backup has, as one entry. A secret that is listed as removed needs none. */
+function lostVersions(name: string, older: Contents, newer: Contents): string[] {
+  const [before, after] = [older.histories.get(name), newer.histories.get(name)];
+  const values = older.secrets.get(name);
+  if (before === undefined || (values !== undefined && after === undefined)) return [];
+  const isBack = values !== undefined && values === newer.secrets.get(name);
+  const lost = [...before.versions]
+    .filter(([number, time]) => after?.versions.get(number) !== time && !(isBack && number === before.latest))
+    .map(([number]) => number);
+  return lost.length === 0 ? [] : [`${name}: ${lost.join(', ')}`];
 }

@@ -2,7 +2,8 @@ import { expect, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
 import { requireAnyEngine } from '../../sandbox/engines.ts';
 import { aManifest } from '../../snapshot/testing/manifest.ts';
-import { checkEngines, requireSecret } from './examine-sandbox.ts';
+import { checkEngines } from './examine-sandbox.ts';
+import { requireSecret } from './known-secret.ts';
 
 const counts = { sealable: false, entries: 5, certificates: 0, secrets: 0, versions: 0 };
 const backup = {
@@ -52,11 +53,17 @@ test.each(['OpenBao 2.6.2', 'OpenBao 2.10.0'])(
 );
 
 function lookFor(secret: string, namespace = ''): Promise<void> {
-  const stored = ['kv/my canary', 'kv/a%20b', 'kv/100%', 'team/kv/x'];
+  const stored = ['kv/my canary', 'kv/a%20b', 'kv/100%', 'team/kv/x', 'v2/config', 'v2/metadata/destroyed'];
+  const responses: Record<string, unknown> = {
+    ...Object.fromEntries(stored.map((path) => [path, { data: { a: 1 } }])),
+    'sys/mounts': { data: { 'kv/': { type: 'kv' }, 'v2/': { type: 'kv', options: { version: '2' } } } },
+    'v2/data/app/db': { data: { data: { a: 1 } } },
+    'v2/data/empty': { data: { data: {} } },
+  };
   const request = (_method: string, path: string) =>
     path.startsWith('vault/')
       ? Promise.reject(new Failure('server-sealed', 'namespace is sealed'))
-      : Promise.resolve(stored.includes(path) ? {} : undefined);
+      : Promise.resolve(responses[path]);
   const sandbox = { node: { request } as never, token: '', signal: new AbortController().signal };
   return requireSecret(sandbox, { secret, namespace }, ['vault/']);
 }
@@ -65,6 +72,9 @@ test.each([
   ['kv/my%20canary', ''],
   ['kv/a%20b', ''],
   ['/kv/100%', ''],
+  ['v2/app/db', ''],
+  ['v2/data/app/db', ''],
+  ['v2/metadata/app/db', ''],
   ['kv/x', 'team/'],
   ['team/kv/x', 'team/'],
   ['team/kv/x', 'vault/'],
@@ -79,3 +89,10 @@ test('a known secret that is missing, or in a sealed namespace, fails with a hin
     hint: expect.stringContaining('outside that namespace'),
   });
 });
+
+test.each(['v2/config', 'v2/metadata/destroyed', 'v2/data/empty'])(
+  '%s is no secret with a value',
+  async (path) => {
+    await expect(lookFor(path)).rejects.toThrow('has no secret');
+  },
+);

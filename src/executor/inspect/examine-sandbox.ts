@@ -1,11 +1,9 @@
-import { unescape } from 'node:querystring';
 import * as z from 'zod';
 import { CANARY_PATH, readCanary } from '../../api/canary.ts';
 import { DEVICE_SEAL } from '../../api/cluster/rehearsal.ts';
 import { programName } from '../../api/product.ts';
 import type { ReportedRehearsal } from '../../api/report.ts';
-import { asFailure, Failure } from '../../base/failure.ts';
-import { hideSecretValue } from '../../openbao/refusal.ts';
+import { Failure } from '../../base/failure.ts';
 import type { Sandbox } from '../../sandbox/sandbox.ts';
 import {
   enginesMissing,
@@ -17,13 +15,14 @@ import { takeSnapshot } from '../../sandbox/requests.ts';
 import { manifestIn, type BackupFacts } from '../../snapshot/facts.ts';
 import type { StateSummary } from '../../snapshot/state.ts';
 import { verifyStream } from '../../snapshot/verify-stream.ts';
+import { requireSecret } from './known-secret.ts';
 
 /** What a sandbox is checked for. */
 export interface Examination {
   readonly manifest: BackupFacts;
   /** Product and version of the sandbox. */
   readonly program: string;
-  /** API path of a secret that has to be there. */
+  /** Path of a secret that has to be there. */
   readonly secret: string | undefined;
   /** The user's namespace, in which `secret` is looked for too. */
   readonly namespace: string;
@@ -139,49 +138,6 @@ function requireSecretsKept(backup: StateSummary, sandbox: StateSummary, { types
         `KV engine ${id} had ${entries} entries, and the sandbox has ${now}`,
       );
   }
-}
-
-/**
- * Looks for the known secret: as it is written and percent-decoded, from the root namespace and from the user's.
- * @throws {Failure} `rehearsal-failed` if it is missing, or the error of a read
- */
-export async function requireSecret(
-  { node, token, signal }: SandboxAccess,
-  { secret, namespace }: { readonly secret: string; readonly namespace: string },
-  closedNamespaces: readonly string[],
-): Promise<void> {
-  // Earlier releases sent the path as part of a URL, so a version and escapes worked.
-  const [, given = secret, version] = /^(.*)\?version=(\d+)$/.exec(secret) ?? [];
-  const query = version === undefined ? undefined : { version };
-  const name = given.replace(/^\/+/, '');
-  const paths = [...new Set([name, unescape(name)].flatMap((path) => [path, namespace + path]))];
-  const failures: Failure[] = [];
-  for (const path of paths) {
-    try {
-      if ((await node.request('GET', path, { query, token, signal }).catch(hideSecretValue)) !== undefined)
-        return;
-    } catch (error) {
-      signal.throwIfAborted();
-      failures.push(asFailure(error));
-    }
-  }
-  const closed = closedNamespaces.find((prefix) => paths.some((path) => path.startsWith(prefix)));
-  throw secretFailure(secret, closed, failures[0]);
-}
-
-function secretFailure(secret: string, closed: string | undefined, failure: Failure | undefined): Failure {
-  if (closed !== undefined) {
-    const message = `${secret} cannot be read: the namespace ${closed} is sealed or locked in the backup`;
-    return new Failure(failure?.code ?? 'rehearsal-failed', message, {
-      hint: 'Name a secret outside that namespace: the sandbox does not have its keys.',
-    });
-  }
-  return (
-    failure ??
-    new Failure('rehearsal-failed', `has no secret ${secret}`, {
-      hint: 'Correct the path, or restore an older backup if the secret was lost. In a KV engine of version 2 it has /data/ in it.',
-    })
-  );
 }
 
 const loginSchema = z.object({ data: z.object({ issuer: z.string() }) });

@@ -7,15 +7,19 @@ import { Failure } from '../../base/failure.ts';
 import type { OpenBaoNode, RequestOptions } from '../../openbao/node.ts';
 import { hideSecretValue } from '../../openbao/refusal.ts';
 
-/** A sandbox that can be read. */
-export interface UnsealedSandbox {
+/** What a request to a sandbox takes. */
+export interface SandboxReader {
   readonly node: Pick<OpenBaoNode, 'request'>;
   readonly token: string;
+  readonly signal: AbortSignal;
+}
+
+/** A sandbox that can be read. */
+export interface UnsealedSandbox extends SandboxReader {
   /** The cluster whose data it has. A snapshot without a manifest shows that only once it is open. */
   readonly clusterId: string;
   /** When its backup was finished. */
   readonly time: Date;
-  readonly signal: AbortSignal;
 }
 
 /** The sandbox is our own process, and KV version 1 cannot list in pages. This fits a folder of six million UUIDs. */
@@ -23,7 +27,7 @@ const MAX_BYTES = 256 * 2 ** 20;
 
 /** Sends a request to a sandbox. */
 export function requestSandbox(
-  { node, token, signal }: UnsealedSandbox,
+  { node, token, signal }: SandboxReader,
   method: string,
   path: string,
   options: RequestOptions = {},
@@ -43,7 +47,7 @@ export type Mount = z.output<typeof mountSchema>;
 
 /** The secrets engines or the auth methods of a namespace, by their paths. */
 export async function readMounts(
-  sandbox: UnsealedSandbox,
+  sandbox: SandboxReader,
   namespace: string,
   table: 'mounts' | 'auth',
 ): Promise<[string, Mount][]> {
@@ -56,7 +60,7 @@ const namespaceSchema = z.object({ data: z.object({ locked: z.boolean().default(
 
 /** Whether the child `name` (without a slash) of a namespace can be read. */
 export async function namespaceState(
-  sandbox: UnsealedSandbox,
+  sandbox: SandboxReader,
   parent: string,
   name: string,
 ): Promise<'open' | 'locked' | 'sealed' | 'missing'> {
@@ -73,7 +77,7 @@ export async function namespaceState(
 }
 
 /** Names below an API path; those that end in a slash are folders. */
-export async function listKeys(sandbox: UnsealedSandbox, path: string): Promise<readonly string[]> {
+export async function listKeys(sandbox: SandboxReader, path: string): Promise<readonly string[]> {
   return keysIn(await requestSandbox(sandbox, 'LIST', path));
 }
 
@@ -166,7 +170,9 @@ export async function readVersion(
 export async function readSecret(
   sandbox: UnsealedSandbox,
   secret: KvPath,
-): Promise<Pick<RecoveredSecret, 'versions' | 'metadata' | 'mountRequiresCas' | 'destroyedVersion'>> {
+): Promise<
+  Pick<RecoveredSecret, 'versions' | 'created' | 'metadata' | 'mountRequiresCas' | 'destroyedVersion'>
+> {
   if (secret.engine === 1) {
     const data = await readPlain(sandbox, secret);
     return { metadata: {}, versions: data === undefined ? [] : [{ deleted: false, data }] };
@@ -177,6 +183,7 @@ export async function readSecret(
   const latest = stored.current_version;
   return {
     versions: await readVersions(sandbox, secret, stored.versions),
+    created: stored.created_time,
     metadata: changedSettings(stored),
     ...(config.cas_required === true && { mountRequiresCas: true }),
     ...(stored.versions[latest]?.destroyed && { destroyedVersion: latest }),

@@ -1,6 +1,6 @@
 import type { Miss, SecretLocation } from '../../api/recovered.ts';
 import { engineOf, isKv } from '../../recovery/kv-path.ts';
-import { namespaceState, readMounts, type Mount, type UnsealedSandbox } from './kv-reader.ts';
+import { namespaceState, readMounts, type Mount, type SandboxReader } from './kv-reader.ts';
 
 /** A backup does not have what is searched. A miss has a failure if its cause is more specific than "not found". */
 export type Absence =
@@ -17,17 +17,28 @@ export interface Located {
   readonly entry: Mount;
 }
 
+/** Paths that no KV engine and no namespace can have, with what they are. */
+const BUILT_IN = [
+  ['auth/', 'part of an auth method'],
+  ['sys/policies/', 'a policy'],
+  ['sys/policy/', 'a policy'],
+  ['sys/', 'a setting of OpenBao'],
+  ['identity/', 'part of the identities'],
+] as const;
+
 /**
  * Finds the KV engine of a path in a sandbox.
  * @param path from the root namespace, as `secretPath` returns it
  * @param namespace the part of the path that is known to be a namespace
  */
 export async function locate(
-  sandbox: UnsealedSandbox,
+  sandbox: SandboxReader,
   path: string,
   namespace = '',
 ): Promise<Located | Absence> {
   const rest = path.slice(namespace.length);
+  const builtIn = BUILT_IN.find(([prefix]) => `${rest}/`.startsWith(prefix))?.[1];
+  if (builtIn !== undefined) return { miss: { ...notKv(path, `is ${builtIn}`), isFinal: namespace === '' } };
   const mounts = await readMounts(sandbox, namespace, 'mounts');
   const match = mounts.find(([mount]) => `${rest}/`.startsWith(mount));
   if (match === undefined) {
@@ -35,19 +46,14 @@ export async function locate(
     return isAbove ? aboveEngines(path) : locateInChild(sandbox, path, namespace);
   }
   const [mount, entry] = match;
-  if (!isKv(entry)) {
-    const message = `${path}: ${namespace}${mount} is a secrets engine of type ${entry.type}`;
-    const hint =
-      'Only engines of type kv can be recovered: others do not return their keys and passwords. To get this one back, restore ' +
-      'a whole backup (kubectl openbao restore, or backup-executor restore), which undoes all later changes.';
-    return { miss: { readPath: path, failure: { code: 'config', message, hint } } };
-  }
+  if (!isKv(entry))
+    return { miss: notKv(path, `${namespace}${mount} is a secrets engine of type ${entry.type}`) };
   const name = rest.slice(mount.length);
   return { entry, location: { namespace, mount, engine: engineOf(entry), name, mountId: entry.uuid } };
 }
 
 async function locateInChild(
-  sandbox: UnsealedSandbox,
+  sandbox: SandboxReader,
   path: string,
   parent: string,
 ): Promise<Located | Absence> {
@@ -60,6 +66,13 @@ async function locateInChild(
   const action = state === 'sealed' ? 'unseal the namespace with its own keys' : 'unlock the namespace';
   const hint = `Restore the backup into an empty server, ${action}, and read the secret there.`;
   return { closed: { code: state === 'sealed' ? 'server-sealed' : 'server-failed', message, hint } };
+}
+
+function notKv(path: string, what: string): Partial<Miss> {
+  const hint =
+    'Only engines of type kv can be recovered, so it was not looked for. To read it, restore a backup into a second, isolated server: ' +
+    'see docs/restore.md#isolate-a-second-cluster. To get it back, restore a whole backup, which undoes all later changes.';
+  return { readPath: path, failure: { code: 'config', message: `${path}: ${what}`, hint } };
 }
 
 function aboveEngines(path: string): Absence {

@@ -124,7 +124,12 @@ async function readLatest(
     return undefined;
   }
   const data = required(await readVersion(sandbox, secret, version, latest.deletion_time));
-  return { version, time: latest.created_time, metadata: changedSettings(stored), data };
+  const times = {
+    time: latest.created_time,
+    created: stored.created_time,
+    expires: latest.deletion_time || undefined,
+  };
+  return { version, ...times, metadata: changedSettings(stored), data };
 }
 
 function required<T>(value: T | undefined): T {

@@ -51,7 +51,8 @@ export async function readSnapshotFacts(key: string, source: AsyncIterable<Buffe
     openbao: { version },
     ...sealIn(values),
     started: time,
-    finished: time,
+    // The header has whole seconds, and what was deleted within that second is in the snapshot as deleted.
+    finished: new Date(time.getTime() + 1_000),
   };
 }
 

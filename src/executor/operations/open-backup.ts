@@ -1,6 +1,6 @@
 import { NeedsUnsealKeys } from '../../api/unseal-keys.ts';
-import { Failure } from '../../base/failure.ts';
-import { openSandbox, type SandboxInput } from '../../sandbox/sandbox.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
+import { openSandbox, type Sandbox, type SandboxInput } from '../../sandbox/sandbox.ts';
 import { requireFacts, type BackupFacts } from '../../snapshot/facts.ts';
 import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
 import type { Candidate } from '../repository/select.ts';
@@ -13,6 +13,8 @@ export interface SandboxSettings extends Pick<
 > {
   /** How many unseal keys a backup with a Shamir seal needs. */
   readonly threshold?: number | undefined;
+  /** A disabled seal of the same type, which is tried if `seal` does not open the backup. */
+  readonly disabled?: Pick<SandboxInput, 'seal' | 'env'> | undefined;
 }
 
 /** Gives the settings for one backup. It may ask for unseal keys. */
@@ -29,17 +31,45 @@ export type WithSandbox = <T>(
   read: (sandbox: UnsealedSandbox) => Promise<T>,
 ) => Promise<T>;
 
+/**
+ * Starts a sandbox with the seal of the settings or, failing that, the disabled one.
+ * @returns also the settings that opened it
+ * @throws {Failure} as {@link openSandbox}, of the first seal
+ */
+export async function openWithEitherSeal(
+  settings: SandboxSettings,
+  input: Omit<SandboxInput, keyof SandboxSettings>,
+): Promise<{ readonly sandbox: Sandbox; readonly used: SandboxSettings }> {
+  const open = async (used: SandboxSettings) => ({ sandbox: await openSandbox({ ...used, ...input }), used });
+  try {
+    return await open(settings);
+  } catch (error) {
+    const { code, message, hint } = asFailure(error);
+    if (settings.disabled === undefined || code !== 'rehearsal-failed') throw error;
+    return open({ ...settings, ...settings.disabled }).catch((other: unknown) => {
+      input.signal.throwIfAborted();
+      const both = `${message}. Nor did the disabled seal open it: ${asFailure(other).message}`;
+      throw new Failure(code, both, { cause: error, hint });
+    });
+  }
+}
+
+/** What to know about a backup that only a disabled seal opens; undefined for any other. */
+export function disabledSealAdvice({ seal }: SandboxSettings): string | undefined {
+  if (seal?.replacedBy === undefined) return undefined;
+  return `keep the disabled ${seal.type} seal, with which a restore needs --force and a migration`;
+}
+
 /** Opens backups for reading. A backup that stays sealed is a `config` failure. */
 export function sandboxOpener(
   reader: SnapshotReader,
   settingsFor: SettingsFor,
-  signal: AbortSignal,
+  { log, signal }: { readonly log: (line: string) => void; readonly signal: AbortSignal },
 ): WithSandbox {
   return async (manifest, read) => {
     const settings = await settingsFor(manifest, reader);
     if ((settings.seal ?? settings.unsealKeys) === undefined) throw sealed(manifest, settings);
-    const sandbox = await openSandbox({
-      ...settings,
+    const { sandbox, used } = await openWithEitherSeal(settings, {
       chunks: () => reader.read(manifest.key, signal),
       onStage: () => undefined,
       signal,
@@ -47,6 +77,9 @@ export function sandboxOpener(
     try {
       requireFacts(manifest, sandbox.archive);
       if (sandbox.open === undefined) throw sealed(manifest, settings);
+      const advice = disabledSealAdvice(used);
+      if (advice !== undefined)
+        log(`warning: ${manifest.key} does not open with the servers' seal: ${advice}`);
       const { token, clusterId } = sandbox.open;
       return await read({ node: sandbox.node, token, clusterId, time: manifest.finished, signal });
     } finally {

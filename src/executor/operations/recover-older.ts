@@ -1,6 +1,7 @@
 import type { FolderSecret, OlderBackup, RecoveredFolder } from '../../api/recovered-folder.ts';
 import type { Miss } from '../../api/recovered.ts';
 import { asFailure } from '../../base/failure.ts';
+import { isSameJson } from '../../recovery/kv-settings.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
 import {
   readFolder,
@@ -14,8 +15,10 @@ import type { SearchInput } from './recover-search.ts';
 /** Older backups that are opened to see whether they have more of a folder. */
 const OLDER_TRIES = 3;
 
+type Folder = FolderInBackup['folder'];
+
 /** What older backups have of a folder. */
-export interface More extends Pick<RecoveredFolder, 'older' | 'unchecked'> {
+export interface More extends Pick<RecoveredFolder, 'older' | 'recreated' | 'unchecked'> {
   /** The latest version of each secret in `older`. */
   readonly further: readonly FolderSecret[];
   readonly pasts: ReadonlyMap<BackupFacts, FolderPast>;
@@ -28,19 +31,19 @@ export interface More extends Pick<RecoveredFolder, 'older' | 'unchecked'> {
 export async function findMore(
   { withSandbox, findRolledBack, log }: SearchInput,
   path: string,
-  { folder: { secrets, unreadable, mountId }, changes }: FolderInBackup,
+  { folder, changes }: FolderInBackup,
   beforeLosses: (changes: FolderChanges) => BackupFacts[],
 ): Promise<More> {
+  const { secrets, unreadable, mountId } = folder;
   const opened = new Set<BackupFacts>();
   const pasts = new Map<BackupFacts, FolderPast>();
-  const folders = new Map<BackupFacts, readonly FolderSecret[]>();
+  const folders = new Map<BackupFacts, Folder>();
   const failed: BackupFacts[] = [];
   const suspects = (): BackupFacts[] =>
     beforeLosses([...pasts.values()].reduce(withChanges, changes)).filter((each) => !opened.has(each));
   for (let [next] = suspects(); next !== undefined && opened.size < OLDER_TRIES; [next] = suspects()) {
     opened.add(next);
     log(`checking whether the older ${next.key} has more`);
-    // An older backup that cannot be opened must not keep the newer one from being used.
     const found = await withSandbox(next, (sandbox) => readFolder(sandbox, path)).catch(unlessInterrupted);
     if (found === undefined || 'closed' in found) {
       failed.unshift(next);
@@ -48,11 +51,18 @@ export async function findMore(
     }
     if (hadOtherPath(next, engineIn(found), mountId)) failed.unshift(next);
     if ('changes' in found) pasts.set(next, found);
-    if ('folder' in found) folders.set(next, found.folder.secrets);
+    if ('folder' in found) folders.set(next, found.folder);
   }
   const known = new Set([...secrets.map(({ name }) => name), ...unreadable]);
   const unchecked = [...failed, ...suspects()].map(({ key }) => key);
-  return { ...(await beyond(known, folders, findRolledBack)), pasts, unchecked };
+  const isMore = ({ name }: FolderSecret): boolean => !known.has(name);
+  return {
+    older: await backupsWith(isMore, folders, findRolledBack),
+    recreated: await backupsWith(wasReplacedIn(folder), folders, findRolledBack),
+    further: latestOf([...folders.values()].flatMap((each) => each.secrets.filter(isMore))),
+    pasts,
+    unchecked,
+  };
 }
 
 /** The ID of the KV engine that serves the path in a backup. */
@@ -60,7 +70,8 @@ function engineIn(found: FolderInBackup | { readonly miss: Partial<Miss> }): str
   return 'folder' in found ? found.folder.mountId : found.miss.location?.mountId;
 }
 
-function unlessInterrupted(error: unknown): undefined {
+/** For `catch`: an older backup that cannot be opened must not keep the newer one from being used. */
+export function unlessInterrupted(error: unknown): undefined {
   const failure = asFailure(error);
   if (failure.code === 'interrupted') throw failure;
   return undefined;
@@ -75,26 +86,37 @@ function withChanges(known: FolderChanges, { changes }: FolderPast): FolderChang
   return { created: merged('created'), deleted: merged('deleted'), destroyed: merged('destroyed') };
 }
 
-/** The secrets of older backups that are not among the known ones. */
-async function beyond(
-  known: ReadonlySet<string>,
-  folders: ReadonlyMap<BackupFacts, readonly FolderSecret[]>,
+/** Whether a secret of an older backup has given way to one with its name and other values, which was created later or in another engine. */
+function wasReplacedIn({ secrets, mountId }: Folder): (secret: FolderSecret, of: Folder) => boolean {
+  const byName = new Map(secrets.map((each) => [each.name, each]));
+  return ({ name, created, data }, of) => {
+    const now = byName.get(name);
+    if (now === undefined || isSameJson(now.data, data)) return false;
+    return of.mountId !== mountId || (created !== undefined && created !== now.created);
+  };
+}
+
+/** The older backups that have some of the wanted secrets. */
+async function backupsWith(
+  isWanted: (secret: FolderSecret, of: Folder) => boolean,
+  folders: ReadonlyMap<BackupFacts, Folder>,
   findRolledBack: SearchInput['findRolledBack'],
-): Promise<Pick<More, 'older' | 'further'>> {
-  const isMore = ({ name }: FolderSecret): boolean => !known.has(name);
+): Promise<OlderBackup[]> {
   const older: OlderBackup[] = [];
-  for (const [backup, secrets] of folders) {
-    const names = secrets.filter(isMore).map(({ name }) => name);
+  for (const [backup, folder] of folders) {
+    const names = folder.secrets.filter((each) => isWanted(each, folder)).map(({ name }) => name);
     if (names.length === 0) continue;
     const rollback = await findRolledBack?.(backup);
     const made = backup.started.toISOString();
     older.push({ backup: backup.key, made, names, ...(rollback && { rolledBackTo: rollback.key }) });
   }
-  const byAge = [...folders.values()]
-    .flat()
-    .filter(isMore)
-    .toSorted((one, other) => (one.time ?? '').localeCompare(other.time ?? ''));
-  return { older, further: [...new Map(byAge.map((each) => [each.name, each])).values()] };
+  return older;
+}
+
+/** The one of each name that was written last. */
+function latestOf(secrets: readonly FolderSecret[]): FolderSecret[] {
+  const byAge = secrets.toSorted((one, other) => (one.time ?? '').localeCompare(other.time ?? ''));
+  return [...new Map(byAge.map((each) => [each.name, each])).values()];
 }
 
 /**

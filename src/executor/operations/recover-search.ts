@@ -62,6 +62,7 @@ export class BackupSearch<T extends object> {
     this.#add(first.value);
     const outcome = await this.#open(first.value.manifest);
     if (typeof outcome === 'object') return outcome;
+    if (this.misses.get(first.value.manifest)?.isFinal === true) return undefined;
     const backups = await this.backups();
     const hit = (await this.#searchChanges(backups)) ?? (await this.#searchRest(backups));
     if (hit === undefined && this.#listFailure !== undefined) throw this.#listFailure;
@@ -83,6 +84,12 @@ export class BackupSearch<T extends object> {
   newerThan(backup: BackupFacts): BackupFacts[] {
     const backups = this.#candidates.map(({ manifest }) => manifest);
     return backups.slice(0, backups.indexOf(backup));
+  }
+
+  /** The usable backups that are older than one of them, the newest first. */
+  async olderThan(backup: BackupFacts): Promise<BackupFacts[]> {
+    const backups = await this.backups();
+    return backups.slice(backups.indexOf(backup) + 1);
   }
 
   /** The backups that could not be searched, by their keys: all, or those that are newer than one. */

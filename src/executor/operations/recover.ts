@@ -5,6 +5,7 @@ import type { BackupFacts } from '../../snapshot/facts.ts';
 import { findSecret, type SecretInBackup } from '../inspect/find-secret.ts';
 import type { DeletedVersions } from '../inspect/locate.ts';
 import { readFolder, type FolderInBackup, type FolderPast } from '../inspect/read-folder.ts';
+import { findEarlier, findVersion } from './recover-earlier.ts';
 import { findMore, hadOtherPath } from './recover-older.ts';
 import { BackupSearch, type Hit, type SearchInput } from './recover-search.ts';
 
@@ -12,18 +13,27 @@ import { BackupSearch, type Hit, type SearchInput } from './recover-search.ts';
 const NAMED_BACKUPS = 3;
 
 /**
- * Finds a secret in the newest backup that has it.
+ * Finds a secret in the newest backup that has it, or in an older one for the sake of a version.
  * @throws {Failure} that of the first backup if all are damaged
  */
-export async function searchSecret(input: SearchInput, path: string): Promise<SearchResult> {
+export async function searchSecret(
+  input: SearchInput,
+  path: string,
+  version?: number,
+): Promise<SearchResult> {
   const search = new BackupSearch<SecretInBackup>(input, (sandbox) => findSecret(sandbox, path));
-  const hit = await search.run();
-  if (hit === undefined) return { miss: await missOf(search, input, path) };
+  const first = await search.run();
+  if (first === undefined) return { miss: await missOf(search, input, path) };
+  if ('closed' in first.found) return { miss: closedIn(first.manifest, first.found.closed) };
+  const newest = { ...first, found: first.found };
+  const hit = version === undefined ? newest : await findVersion(search, input, newest, version);
   const { found, manifest } = hit;
-  if ('closed' in found) return { miss: closedIn(manifest, found.closed) };
   const moved = movedSince(search, manifest, found.secret.mountId);
-  const rolledBackTo = (await input.findRolledBack?.(manifest))?.key;
-  const doubts = { ...(moved.length > 0 && { moved }), ...(rolledBackTo !== undefined && { rolledBackTo }) };
+  const doubts = {
+    moved: moved.length > 0 ? moved : undefined,
+    rolledBackTo: (await input.findRolledBack?.(manifest))?.key,
+    earlier: hit === newest ? await findEarlier(search, input, hit) : undefined,
+  };
   return { secret: { ...found.secret, ...originOf(search, hit), ...doubts } };
 }
 

@@ -1,14 +1,20 @@
 import { programName } from '../../api/product.ts';
 import type { ReportedRehearsal } from '../../api/report.ts';
 import { asFailure, Failure, sentence, withoutStop } from '../../base/failure.ts';
-import { openSandbox, type Sandbox } from '../../sandbox/sandbox.ts';
-import { requireFacts, sideOf, type BackupFacts } from '../../snapshot/facts.ts';
-import { fitOf } from '../../snapshot/fit.ts';
+import type { Sandbox } from '../../sandbox/sandbox.ts';
+import { requireFacts, type BackupFacts } from '../../snapshot/facts.ts';
 import { requireChecksumKey } from '../inspect/checksum-key.ts';
 import { examineSandbox } from '../inspect/examine-sandbox.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
-import { withKey, type SandboxCandidate, type SandboxSettings, type SettingsFor } from './open-backup.ts';
+import {
+  disabledSealAdvice,
+  openWithEitherSeal,
+  withKey,
+  type SandboxCandidate,
+  type SandboxSettings,
+  type SettingsFor,
+} from './open-backup.ts';
 
 /** What a rehearsal works with. */
 export interface RehearsalInput {
@@ -16,7 +22,7 @@ export interface RehearsalInput {
   /** The newest backup first: an older one is used only if the one before it is damaged. */
   readonly backups: AsyncIterable<SandboxCandidate>;
   readonly settingsFor: SettingsFor;
-  /** API path of a secret that has to be there. */
+  /** Path of a secret that has to be there. */
   readonly secret: string | undefined;
   /** The user's namespace, in which `secret` is looked for too. */
   readonly namespace: string;
@@ -85,15 +91,15 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
     log(`restoring ${key} into a sandbox without a network`);
     const settings = await input.settingsFor(manifest, reader);
     const began = performance.now();
-    sandbox = await openSandbox({
-      ...settings,
+    const { used, ...opened } = await openWithEitherSeal(settings, {
       chunks: async () => counted(await reader.read(key, signal), (read) => progress(read, manifest.bytes)),
       onStage: (stage) => (level = stage === 'verified' ? 1 : 2),
       signal,
     });
+    ({ sandbox } = opened);
     seconds = Math.round(performance.now() - began) / 1_000;
     requireFacts(manifest, sandbox.archive);
-    requireChecksumKey(sandbox.archive, settings);
+    requireChecksumKey(sandbox.archive, used);
     if (sandbox.open !== undefined) level = 3;
     const { product, version } = await sandbox.node.health(signal);
     const program = programName(product, version);
@@ -103,7 +109,7 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
       ...found,
       ...(await examineSandbox(sandbox, { manifest, program, secret, namespace, signal })),
     };
-    found = withMigration(found, manifest, settings);
+    found = withMigration(found, used);
   } catch (error) {
     signal.throwIfAborted();
     failure = withKey(key, asFailure(error));
@@ -117,14 +123,10 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
 }
 
 /** A sandbox opens a backup with a disabled seal. The servers that have this configuration refuse it. */
-function withMigration(
-  found: Partial<ReportedRehearsal>,
-  manifest: BackupFacts,
-  { seal }: SandboxSettings,
-): Partial<ReportedRehearsal> {
-  const servers = { sealType: seal?.replacedBy };
-  if (fitOf(sideOf(manifest), servers, { isForced: false }).fits) return found;
-  const gap = `the servers' ${servers.sealType ?? ''} seal: keep the disabled ${manifest.seal.type} seal, with which a restore needs --force and a migration`;
+function withMigration(found: Partial<ReportedRehearsal>, used: SandboxSettings): Partial<ReportedRehearsal> {
+  const advice = disabledSealAdvice(used);
+  if (advice === undefined) return found;
+  const gap = `the servers' ${used.seal?.replacedBy ?? ''} seal: ${advice}`;
   return { ...found, notTried: [gap, ...(found.notTried ?? [])] };
 }
 

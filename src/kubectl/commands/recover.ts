@@ -5,20 +5,16 @@ import { unsealKeySource } from '../../api/unseal-keys.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { helpText } from '../../base/help.ts';
 import { parseTime } from '../../base/parse-time.ts';
-import { writePrivateFile } from '../../base/private-file.ts';
-import { confirm } from '../../base/prompt.ts';
 import { describeEarlierTarget } from '../../model/backup/earlier-targets.ts';
 import type { BackupStatus } from '../../model/backup/history.ts';
 import { createOneTimeKey } from '../../recovery/envelope.ts';
-import { undeleteCommand } from '../../recovery/kv-commands.ts';
-import { isSameJson } from '../../recovery/kv-settings.ts';
 import { apiPath, folderPath, secretPath } from '../../recovery/kv-path.ts';
-import { chooseVersion, describeKeys, describeSecret, SAME_VALUES } from '../../recovery/versions.ts';
+import { writeVersion } from '../../recovery/recover-secret.ts';
+import { chooseVersion, describeSecret } from '../../recovery/versions.ts';
 import { execInSandboxPod } from '../jobs/exec-executor.ts';
 import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
 import { failureFrom, type Progress } from '../jobs/wait-for-job.ts';
 import { hiddenFolder } from '../../recovery/live/folder-access.ts';
-import { identifyServer, requireConsentToOverwrite, type Consent } from '../../recovery/live/identity.ts';
 import { liveLocation } from '../../recovery/live/mounts.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import {
@@ -27,7 +23,6 @@ import {
   type FolderFlags,
   type FolderOutcome,
 } from '../../recovery/recover-folder.ts';
-import { readCurrent, writeBack, writeMetadata, type CurrentSecret } from '../../recovery/live/kv.ts';
 import { readPermissions, type Permissions } from '../../recovery/live/permissions.ts';
 import { withLiveServer } from '../live/session.ts';
 import { findAppliedCluster } from '../state/applied-cluster.ts';
@@ -83,7 +78,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
     .addOption(asOfOption())
     .addOption(copyOption())
     .addOption(unsealKeysOption())
-    .option('--secret-version <number>', 'version to recover; default: the latest in the backup')
+    .option('--secret-version <number>', 'version to recover, also from an older backup; default: the latest')
     .option('--file <path>', 'write its values to a new JSON file instead of OpenBao')
     .option('--yes', 'do not ask for confirmation')
     .option('--other-cluster', 'with --yes: overwrite secrets although the backup is of another cluster')
@@ -140,6 +135,7 @@ async function search(
   const flags = [
     ...(options.recursive === true ? ['--recursive'] : []),
     ...searchFlags(options, source),
+    ...(options.secretVersion === undefined ? [] : [`--secret-version=${options.secretVersion}`]),
     ...asOfFlags(options),
   ];
   const permissions = await readPermissions(live);
@@ -220,6 +216,8 @@ export async function recoverInto(
     moved,
     rolledBackTo,
     destroyedVersion,
+    created: secret.created,
+    earlier: secret.earlier,
     versions,
     written,
   };
@@ -254,82 +252,4 @@ async function failureFor(
   return new Failure('config', `${path}: is not a secret in the backups that were searched`, {
     hint: 'Give the full path of one secret, or add --recursive for a folder.',
   });
-}
-
-interface Session {
-  readonly live: LiveServer;
-  readonly permissions: Permissions;
-}
-
-async function writeVersion(
-  session: Session,
-  secret: RecoveredSecret,
-  version: RecoveredVersion,
-  { file, yes, otherCluster, process, log, signal }: RecoverOptions & Terminal,
-): Promise<boolean> {
-  const { live } = session;
-  const name = version.version === undefined ? 'the value in the backup' : `version ${version.version}`;
-  const settings = Object.keys(secret.metadata).join(', ');
-  if (file !== undefined) {
-    writePrivateFile(file, version.data);
-    log(`\n${file}: has ${name}${settings && `, but not its metadata (${settings})`}`);
-    return true;
-  }
-  const current = await readCurrent(live, secret);
-  const server = await identifyServer(live, secret.clusterId);
-  log(`\n${server.description}\n${describeCurrent(secret, current)}`);
-  // Another write of a wrong value could push the right one out of max_versions.
-  if (isSameJson(current.data, version.data)) {
-    log(`Nothing was written. ${SAME_VALUES}`);
-    return false;
-  }
-  if (current.data !== undefined) requireConsentToOverwrite(server, { yes, otherCluster });
-  if (!(await agreesToWrite(name, { yes, process, log, signal }))) return false;
-  if (current.version === 0 && settings !== '')
-    log(`Its metadata (${settings}) ${await restoreMetadata(session, secret)}`);
-  const made = await writeBack(live, secret, version, current);
-  log(`${secret.path}: ${name} is back${made === undefined ? '' : ` as version ${made}`}`);
-  return true;
-}
-
-/** @returns false without `--yes` and a terminal */
-async function agreesToWrite(
-  name: string,
-  { yes, process, log, signal }: Consent & Terminal,
-): Promise<boolean> {
-  if (yes === true) return true;
-  if (!process.stdin.isTTY) {
-    log(`Nothing was written. To bring ${name} back, add --yes; to get its values, --file.`);
-    return false;
-  }
-  const asks = `Type yes to make ${name} the latest one there`;
-  await confirm({ prompt: asks, expected: 'yes', otherwise: 'nothing was written' }, process, signal);
-  return true;
-}
-
-/** @returns the result, as the end of a sentence */
-async function restoreMetadata({ live, permissions }: Session, secret: RecoveredSecret): Promise<string> {
-  const dataPath = apiPath(secret, 'data');
-  // Do not leave metadata behind for a secret that cannot be written.
-  if (!(await permissions.allow('create', dataPath)))
-    return `is not restored: your token may not create ${dataPath}.`;
-  return {
-    written: 'is back.',
-    exists: 'is not restored: the running OpenBao has other metadata, which stays.',
-    forbidden: `is not restored: your token needs read and create on ${apiPath(secret, 'metadata')}.`,
-  }[await writeMetadata(live, secret)];
-}
-
-function describeCurrent(
-  secret: RecoveredSecret,
-  { version, time, isDestroyed, data }: CurrentSecret,
-): string {
-  if (data !== undefined) {
-    const number = version === undefined ? '' : ` version ${version}`;
-    return `The running OpenBao has${number}: ${describeKeys(data)}`;
-  }
-  if (!version) return 'The running OpenBao does not have this secret.';
-  const deleted = `In the running OpenBao it was deleted after version ${version}.`;
-  if (isDestroyed === true || secret.versions.some((each) => each.time === time)) return deleted;
-  return `${deleted} The backup does not have that version. To get it back instead: ${undeleteCommand(secret, version)}`;
 }

@@ -1,6 +1,7 @@
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import { Failure } from '../../base/failure.ts';
 import { apiPath, inFolder } from '../kv-path.ts';
+import { isSameJson } from '../kv-settings.ts';
 import { liveLocation } from './mounts.ts';
 import type { Capability, Permissions } from './permissions.ts';
 import type { LiveServer } from './server.ts';
@@ -8,6 +9,8 @@ import type { LiveServer } from './server.ts';
 /** What the user's token may do with the secrets of a folder, by their relative names. */
 export interface FolderAccess {
   readonly may: (capability: Capability, name: string) => boolean;
+  /** The same for the metadata, of a secret that has some in the backup. */
+  readonly mayOnMetadata: (capability: Capability, name: string) => boolean;
   /** Whether the token may list every folder that leads to a name. The empty name stands for the folder itself. */
   readonly maySee: (name: string) => boolean;
 }
@@ -28,7 +31,7 @@ export async function readFolderAccess(
 ): Promise<FolderAccess> {
   const location = await liveLocation(live, folder);
   const dataPath = (name: string): string => apiPath(inFolder(location, name), 'data');
-  const listPath = (name: string): string => apiPath(inFolder(location, name), 'metadata');
+  const metadataPath = (name: string): string => apiPath(inFolder(location, name), 'metadata');
   const own = folder.secrets.map(({ name }) => name);
   const names = [
     ...own,
@@ -40,11 +43,15 @@ export async function readFolderAccess(
   ];
   const allow = await permissions.readAll([
     ...names.map(dataPath),
-    ...names.flatMap(foldersAbove).map(listPath),
+    ...names.flatMap(foldersAbove).map(metadataPath),
+    ...folder.secrets
+      .filter(({ metadata }) => !isSameJson(metadata, {}))
+      .map(({ name }) => metadataPath(name)),
   ]);
   const access: FolderAccess = {
     may: (capability, name) => allow(capability, dataPath(name)),
-    maySee: (name) => foldersAbove(name).every((above) => allow('list', listPath(above))),
+    mayOnMetadata: (capability, name) => allow(capability, metadataPath(name)),
+    maySee: (name) => foldersAbove(name).every((above) => allow('list', metadataPath(above))),
   };
   if (access.maySee('') || names.some((name) => access.may('read', name))) return access;
   throw hiddenFolder(folder.path);

@@ -1,12 +1,14 @@
 import type { FolderSecret, OlderBackup, RecoveredFolder } from '../../api/recovered-folder.ts';
+import type { RecoveredSecret } from '../../api/recovered.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { Failure } from '../../base/failure.ts';
 import { keysIn } from '../kv-list.ts';
-import { apiPath, inFolder } from '../kv-path.ts';
+import { apiPath, inFolder, type KvPath } from '../kv-path.ts';
 import { isSameJson } from '../kv-settings.ts';
 import { planEngine, type EngineAction } from './engine.ts';
 import { foldersAbove, type FolderAccess } from './folder-access.ts';
 import { readValues, type CurrentSecret } from './kv.ts';
+import { readMetadataGap, type MetadataGap } from './metadata.ts';
 import { ignoreForbidden, type Permissions } from './permissions.ts';
 import type { LiveServer } from './server.ts';
 
@@ -14,11 +16,34 @@ import type { LiveServer } from './server.ts';
  * How a secret of the backup compares with the live one.
  * - `missing`: the live server has no version of it.
  * - `deleted`: the version in the backup was deleted or destroyed.
+ * - `expired`: that version has expired since, by `delete_version_after`.
+ * - `withoutMetadata`, `otherMetadata`: it has the same values, but see {@link MetadataGap}.
  * - `changed`: it has other values.
  * - `changedThenDeleted`: another version was deleted or destroyed. A write could push later values out of `max_versions`.
  * - `forbidden`: the token may not read it, or may not make the write that it needs.
  */
-export type SecretState = 'missing' | 'deleted' | 'same' | 'changed' | 'changedThenDeleted' | 'forbidden';
+export type SecretState =
+  | 'missing'
+  | 'deleted'
+  | 'expired'
+  | 'same'
+  | MetadataGap['state']
+  | 'changed'
+  | 'changedThenDeleted'
+  | 'forbidden';
+
+const WRITTEN: ReadonlySet<string> = new Set<SecretState>([
+  'missing',
+  'deleted',
+  'expired',
+  'withoutMetadata',
+]);
+/** The states that are written only with `--overwrite`. */
+export const OVERWRITTEN: ReadonlySet<string> = new Set<SecretState>([
+  'otherMetadata',
+  'changed',
+  'changedThenDeleted',
+]);
 
 /** One secret in a {@link FolderPlan}. */
 export interface PlannedSecret {
@@ -26,7 +51,11 @@ export interface PlannedSecret {
   readonly state: SecretState;
   /** What the live server has; a write depends on it. */
   readonly current: CurrentSecret;
+  /** Set if only its metadata differs. */
+  readonly gap?: MetadataGap | undefined;
   readonly willWrite: boolean;
+  /** Whether it will be written, and the token may not write its metadata. */
+  readonly losesMetadata: boolean;
 }
 
 /** The missing secrets that the chosen backup cannot bring back. */
@@ -37,6 +66,8 @@ export interface Gaps {
   readonly onlyDeleted: readonly string[];
   /** Only an older backup has their latest values, as deleted. */
   readonly olderDeleted: readonly string[];
+  /** Older backups, each with the secrets that were created again after it, with other values. */
+  readonly recreated?: readonly OlderBackup[];
 }
 
 /** What a recovery of a folder would do. */
@@ -75,18 +106,80 @@ export async function planFolder(session: FolderSession, overwrite: boolean): Pr
   const present =
     engine === 'enable' ? new Map<string, CurrentSecret>() : await readPresent(session, readable);
   const absent: CurrentSecret = { data: undefined, ...(folder.engine === 2 && { version: 0 }) };
-  const secrets = folder.secrets.map((secret): PlannedSecret => {
-    const current = present.get(secret.name) ?? absent;
-    const state = readable.has(secret.name) ? stateOf(secret, current) : 'forbidden';
-    const isWanted = ['missing', 'deleted', ...(overwrite ? ['changed', 'changedThenDeleted'] : [])].includes(
-      state,
-    );
-    const willWrite = isWanted && access.may(state === 'missing' ? 'create' : 'update', secret.name);
-    return { secret, current, willWrite, state: isWanted && !willWrite ? 'forbidden' : state };
-  });
+  const gaps = await readMetadataGaps(session, present);
+  const secrets = folder.secrets.map((secret) =>
+    planSecret(
+      { secret, current: present.get(secret.name) ?? absent, gap: gaps.get(secret.name) },
+      access,
+      overwrite,
+    ),
+  );
   // A secret that the token may not read is not known to be back.
   const isLost = (name: string): boolean => present.get(name)?.data === undefined;
-  return { engine, secrets, ...gapsOf(folder, isLost) };
+  const fromBackup = new Set(namesFromBackup({ secrets }));
+  return { engine, secrets, ...gapsOf(folder, isLost, (name) => fromBackup.has(name)) };
+}
+
+function planSecret(
+  found: Pick<PlannedSecret, 'secret' | 'current' | 'gap'>,
+  { may, mayOnMetadata }: FolderAccess,
+  overwrite: boolean,
+): PlannedSecret {
+  const { secret, current, gap } = found;
+  const { name } = secret;
+  const isWanted = (state: SecretState): boolean =>
+    WRITTEN.has(state) || (overwrite && OVERWRITTEN.has(state));
+  const unwritten = { ...found, willWrite: false, losesMetadata: false };
+  if (!may('read', name)) return { ...unwritten, state: 'forbidden' };
+  if (gap !== undefined)
+    return {
+      ...unwritten,
+      state: gap.state,
+      willWrite: isWanted(gap.state) && mayOnMetadata('update', name),
+    };
+  const state = stateOf(secret, current);
+  if (!isWanted(state)) return { ...unwritten, state };
+  if (!may(state === 'missing' ? 'create' : 'update', name)) return { ...unwritten, state: 'forbidden' };
+  const mayCreate = (['read', 'create'] as const).every((capability) => mayOnMetadata(capability, name));
+  return { ...found, state, willWrite: true, losesMetadata: needsMetadata(found) && !mayCreate };
+}
+
+/** Whether a secret has metadata, and the live server has nothing of it. */
+export function needsMetadata({ secret, current }: Pick<PlannedSecret, 'secret' | 'current'>): boolean {
+  return current.version === 0 && !isSameJson(secret.metadata, {});
+}
+
+/** The secrets that have the values of the backup once a plan is carried out. */
+export function namesFromBackup({ secrets }: Pick<FolderPlan, 'secrets'>): string[] {
+  return secrets
+    .filter(({ state, gap, willWrite }) => willWrite || state === 'same' || gap !== undefined)
+    .map(({ secret }) => secret.name);
+}
+
+/** Where a secret of a folder is, with what the backup has of it. */
+export function targetOf(
+  folder: RecoveredFolder,
+  { name, created, metadata }: FolderSecret,
+): KvPath & Pick<RecoveredSecret, 'path' | 'created' | 'metadata'> {
+  return { ...inFolder(folder, name), path: folder.path + name, created, metadata };
+}
+
+async function readMetadataGaps(
+  { live, access, folder }: FolderSession,
+  present: ReadonlyMap<string, CurrentSecret>,
+): Promise<Map<string, MetadataGap | undefined>> {
+  const same = folder.secrets.filter(
+    ({ name, data }) => access.mayOnMetadata('read', name) && isSameJson(present.get(name)?.data, data),
+  );
+  const gaps = new Map<string, MetadataGap | undefined>();
+  const read = async (secret: FolderSecret): Promise<void> => {
+    const gap = await readMetadataGap(live, targetOf(folder, secret)).catch((error: unknown) => {
+      throw withoutHiddenName(access, secret.name, error);
+    });
+    gaps.set(secret.name, gap);
+  };
+  await forEachConcurrently(same, read, LIVE_CONCURRENCY);
+  return gaps;
 }
 
 /** The secrets among these that the live server lacks, or that the token may not read. */
@@ -98,20 +191,28 @@ export async function findLost(session: FolderSession, names: readonly string[])
   return names.filter((name) => present.get(name)?.data === undefined);
 }
 
-/** What the search has found beyond the secrets of the chosen backup, as far as it is lost. */
-export function gapsOf(folder: RecoveredFolder, isLost: (name: string) => boolean): Gaps {
+/**
+ * What the search has found beyond the secrets of the chosen backup, as far as it is lost.
+ * @param isFromBackup whether the user gets the values that the chosen backup has of a secret
+ */
+export function gapsOf(
+  folder: RecoveredFolder,
+  isLost: (name: string) => boolean,
+  isFromBackup = isLost,
+): Gaps {
   const { deleted, deletedLater = [], shortLived = [] } = folder;
   const listed = new Set([...deleted, ...deletedLater]);
   const lost = [...new Set([...deletedLater, ...shortLived])].filter(isLost);
   return {
-    older: olderWith(folder, isLost),
+    older: olderWith(folder.older, isLost),
+    recreated: olderWith(folder.recreated ?? [], isFromBackup),
     onlyDeleted: lost.filter((name) => listed.has(name)),
     olderDeleted: lost.filter((name) => !listed.has(name)),
   };
 }
 
 /** The older backups with some names. Each name counts for the newest backup that has it. */
-function olderWith({ older }: RecoveredFolder, isWanted: (name: string) => boolean): OlderBackup[] {
+function olderWith(older: readonly OlderBackup[], isWanted: (name: string) => boolean): OlderBackup[] {
   const seen = new Set<string>();
   return older
     .toSorted((one, other) => other.made.localeCompare(one.made))
@@ -122,12 +223,14 @@ function olderWith({ older }: RecoveredFolder, isWanted: (name: string) => boole
     .filter(({ names }) => names.length > 0);
 }
 
-function stateOf({ data, version, time }: FolderSecret, current: CurrentSecret): SecretState {
+function stateOf({ data, version, time, expires }: FolderSecret, current: CurrentSecret): SecretState {
   if (current.data !== undefined) return isSameJson(current.data, data) ? 'same' : 'changed';
   if (current.isUnreadable === true) return 'changed';
   if (!current.version) return 'missing';
-  const isOfBackup = current.version === version && current.time === time;
-  return isOfBackup ? 'deleted' : 'changedThenDeleted';
+  if (current.version !== version || current.time !== time) return 'changedThenDeleted';
+  return expires !== undefined && current.deletionTime === expires && !current.isDestroyed
+    ? 'expired'
+    : 'deleted';
 }
 
 /** Reads the live secrets with these names. A listing saves one request for each that is missing. */

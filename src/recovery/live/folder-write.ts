@@ -1,16 +1,17 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, type Failure, type FailureCode } from '../../base/failure.ts';
-import { inFolder } from '../kv-path.ts';
-import { isSameJson } from '../kv-settings.ts';
 import { applyEngine } from './engine.ts';
 import {
   LIVE_CONCURRENCY,
+  needsMetadata,
+  targetOf,
   withoutHiddenName,
   type FolderPlan,
   type FolderSession,
   type PlannedSecret,
 } from './folder-plan.ts';
 import { requireUnchanged, writeMetadata, writeValues } from './kv.ts';
+import { closeMetadataGap } from './metadata.ts';
 
 /** What became of the writes of a plan, by relative names. */
 export interface FolderWrites {
@@ -61,17 +62,17 @@ export async function writeFolder(
 /** @returns false if it had metadata that did not come back */
 async function writeSecret(
   { live, folder }: FolderSession,
-  { secret, current }: PlannedSecret,
+  { secret, current, gap }: PlannedSecret,
 ): Promise<boolean> {
-  const target = {
-    ...inFolder(folder, secret.name),
-    path: folder.path + secret.name,
-    metadata: secret.metadata,
-  };
+  const target = targetOf(folder, secret);
   // Check-and-set misses an undelete, and a secret that was removed and has reached the same version again.
   if (current.version !== 0) await requireUnchanged(live, target, current);
-  const needsMetadata = current.version === 0 && !isSameJson(secret.metadata, {});
-  const hasMetadata = !needsMetadata || (await writeMetadata(live, target)) === 'written';
+  if (gap !== undefined) {
+    await closeMetadataGap(live, target, gap);
+    return true;
+  }
+  const hasMetadata =
+    !needsMetadata({ secret, current }) || (await writeMetadata(live, target)) === 'written';
   await writeValues(live, target, secret.data, current);
   return hasMetadata;
 }

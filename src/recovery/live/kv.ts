@@ -15,6 +15,8 @@ export interface CurrentSecret {
   readonly version?: number;
   /** When that version was written. */
   readonly time?: string | undefined;
+  /** When it was deleted, or expires. */
+  readonly deletionTime?: string | undefined;
   readonly isDestroyed?: boolean | undefined;
   /** Whether it exists, and OpenBao does not return it. */
   readonly isUnreadable?: boolean;
@@ -34,6 +36,7 @@ const versionedSchema = z.object({
     metadata: z.object({
       version: z.int(),
       created_time: z.string().optional(),
+      deletion_time: z.string().optional(),
       destroyed: z.boolean().optional(),
     }),
   }),
@@ -58,8 +61,8 @@ export async function readValues(
   if (secret.engine === 1) return { data: plainSchema.safeParse(response).data?.data };
   const found = versionedSchema.safeParse(response).data?.data;
   if (found === undefined) return { version: 0, data: undefined };
-  const { version, created_time: time, destroyed: isDestroyed } = found.metadata;
-  return { version, time, isDestroyed, data: found.data ?? undefined };
+  const { version, created_time: time, deletion_time: deletionTime, destroyed: isDestroyed } = found.metadata;
+  return { version, time, deletionTime, isDestroyed, data: found.data ?? undefined };
 }
 
 async function requireEngine(live: LiveServer, secret: RecoveredSecret): Promise<void> {
@@ -187,7 +190,8 @@ export async function writeValues(
   }
 }
 
-function changed({ path }: Target): Failure {
+/** The failure for a secret that is no longer what the user was shown. */
+export function changed({ path }: Target): Failure {
   return new Failure('config', `${path}: was changed in the meantime, and nothing was written`, {
     hint: 'Run the command again to see what it is now.',
   });

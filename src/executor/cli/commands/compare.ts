@@ -66,7 +66,7 @@ interface Side extends Pick<BackupFacts, 'key' | 'started'> {
 async function sideOf(source: BackupSource, settingsFor: SettingsFor, input: CommandInput): Promise<Side> {
   const { log, signal } = input;
   const facts = await factsOf(source, await selectFrom(source, signal), signal);
-  const withSandbox = sandboxOpener(source.reader, settingsFor, signal);
+  const withSandbox = sandboxOpener(source.reader, settingsFor, input);
   const read = (): Promise<Contents> => {
     log(`looking into ${facts.key}`);
     return withSandbox(facts, contentsOf);

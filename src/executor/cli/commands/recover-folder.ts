@@ -41,7 +41,7 @@ export async function runRecoverFolder(
   // Fail early if credentials are missing.
   loginCredentials(settings, env);
   const folder = await find();
-  return withLeader(cluster, { signal, mustBeOnly: true }, async (node) => {
+  return withLeader(cluster, { signal, mustBeOnly: true, orStandby: true }, async (node) => {
     const session = await login(node, loginCredentials(settings, env), signal);
     try {
       const live = { node, token: session.token, namespace: namespaceIn(env), signal };

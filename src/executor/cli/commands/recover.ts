@@ -68,7 +68,10 @@ export const recoverCommand: Command = {
       flags: '--fallback <key>',
       description: 'a backup to search last, if the others do not have the secret',
     },
-    { flags: '--secret-version <number>', description: 'version to write; default: the latest' },
+    {
+      flags: '--secret-version <number>',
+      description: 'version to write, also from an older backup; default: the latest',
+    },
     { flags: '--file <path>', description: 'new file to write the values to, as JSON' },
     {
       flags: '--for <key>',
@@ -171,12 +174,12 @@ function requireJwe(format: unknown): void {
 
 async function searchSource(input: CommandInput, settingsFor: SettingsFor, path: string): Promise<Found> {
   const { options, log, signal } = input;
-  const { backup, fallback } = options;
+  const { backup, fallback, secretVersion } = options;
   await using source = await openSource({ ...input, argument: typeof backup === 'string' ? backup : LATEST });
   const { repository, reader, selector } = source;
   const last = typeof fallback === 'string' ? fallback : undefined;
   const backups = candidatesOf(source, (stored) => backupsToSearch(stored, selector, last, signal), signal);
-  const withSandbox = sandboxOpener(reader, settingsFor, signal);
+  const withSandbox = sandboxOpener(reader, settingsFor, input);
   const findReplaced: SearchInput['findReplaced'] = async (mayHave) =>
     repository && (await findPreRestore(repository, selector, signal, mayHave));
   const isNamed = selector.wanted !== LATEST;
@@ -189,6 +192,9 @@ async function searchSource(input: CommandInput, settingsFor: SettingsFor, path:
       throw error;
     }
   };
-  const search = options.recursive === true ? searchFolder : searchSecret;
-  return await search({ backups, withSandbox, findReplaced, findRolledBack, isNamed, log }, path);
+  const search = { backups, withSandbox, findReplaced, findRolledBack, isNamed, log };
+  const version = typeof secretVersion === 'string' ? Number(secretVersion) : undefined;
+  return await (options.recursive === true
+    ? searchFolder(search, path)
+    : searchSecret(search, path, version));
 }
