@@ -1,7 +1,7 @@
 /**
  * Measures the executor beside the plain way with `curl` and `bao`: `make bench`, or `node scripts/bench/bench.ts WORD…` for
  * the rows that have all these words. `a,b` stands for either word. `--rounds=N` sets how often a row runs, and
- * `--baseline=FILE` adds rows for another bundle of the executor.
+ * `--baseline=FILE` adds rows for another bundle of the executor. `--large-secrets` fills servers with those instead of small entries.
  */
 import { mkdtempDisposable } from 'node:fs/promises';
 import { cpus, loadavg, tmpdir } from 'node:os';
@@ -33,7 +33,11 @@ async function benchStart({ executors, isSelected, rounds = 9 }: Bench): Promise
 async function main(): Promise<void> {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { baseline: { type: 'string' }, rounds: { type: 'string' } },
+    options: {
+      baseline: { type: 'string' },
+      rounds: { type: 'string' },
+      'large-secrets': { type: 'boolean' },
+    },
   });
   if (!/^[1-9]\d*$/.test(values.rounds ?? '1')) throw new Error('--rounds: give a whole number above 0');
   const words = positionals.flatMap((each) => each.split(' '));
@@ -48,6 +52,7 @@ async function main(): Promise<void> {
       { suffix: '', path: join(folder.path, 'programs/backup-executor.mjs') },
     ],
     isSelected: (name) => words.every((word) => word.split(',').some((one) => name.split(' ').includes(one))),
+    hasLargeSecrets: values['large-secrets'] === true,
     rounds: values.rounds === undefined ? undefined : Number(values.rounds),
   };
   const machine = `${cpus().length} × ${cpus()[0]?.model ?? 'unknown'}, load ${loadavg()[0]?.toFixed(1)}`;

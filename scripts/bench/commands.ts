@@ -1,12 +1,10 @@
-import { readFile, rm, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { ExecutorContainer } from '../../integration/sandbox/executor-container.ts';
+import { rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { OpenBaoServer } from '../../integration/servers/openbao.ts';
 import { KEYS } from '../../integration/servers/s3-server.ts';
 import { sleep } from '../../src/base/time.ts';
-import { pinnedNode } from '../pinned-node.ts';
 import { measure, total, type Usage } from './measure.ts';
-import { measureExecutor, type Bench, type Executor, type Setup } from './setup.ts';
+import { measureExecutor, type Bench, type Setup } from './setup.ts';
 import { CANARY } from './sources.ts';
 
 /** One way to back up or to restore. */
@@ -21,6 +19,9 @@ export interface Command {
 
 /** Milliseconds until a restored server has to serve its old data. */
 const RESTORE_TIMEOUT = 300_000;
+
+/** The commands that open a backup, with what makes each read one secret. */
+const IN_SANDBOX = { rehearse: `--secret=secret/${CANARY.name}`, recover: `secret/${CANARY.name}` };
 
 /** All commands, those that write a backup first. */
 export function commandsOf({ executors, folder }: Bench): Command[] {
@@ -46,12 +47,18 @@ export function commandsOf({ executors, folder }: Bench): Command[] {
       needs: 'backup',
       run: (setup: Setup) => untilRestored(setup, ({ env }) => measureExecutor(executor, 'restore', env)),
     })),
-    ...executors.map((executor) => ({
-      name: `rehearse${executor.suffix}`,
-      stores: ['file'],
-      needs: 'backup',
-      run: (setup: Setup) => rehearse(executor, setup),
-    })),
+    ...Object.entries(IN_SANDBOX).flatMap(([name, argument]) =>
+      executors.map((executor) => ({
+        name: `${name}${executor.suffix}`,
+        stores: ['s3'],
+        needs: 'backup',
+        run: async (setup: Setup) =>
+          measureExecutor(executor, `${name} ${argument}`, {
+            ...setup.env,
+            ...(await sandboxEnv(folder, setup)),
+          }),
+      })),
+    ),
   ];
 }
 
@@ -97,20 +104,10 @@ async function untilRestored(setup: Setup, restore: (setup: Setup) => Promise<Us
   return { ...usage, seconds: usage.seconds + (performance.now() - start) / 1_000 };
 }
 
-async function rehearse({ path }: Executor, setup: Setup): Promise<Usage> {
-  const { folder, store, env } = setup;
-  const [sealFile, usageFile] = [join(folder, 'seal.json'), join(folder, 'usage.json')];
+/** @param programs the folder with `bao` */
+async function sandboxEnv(programs: string, setup: Setup): Promise<Record<string, string>> {
+  const sealFile = join(setup.folder, 'seal.json');
   const seal = { static: { current_key_id: 'test-key', current_key: serverOf(setup).sealKey } };
   await writeFile(sealFile, JSON.stringify({ seal }));
-  await using container = await ExecutorContainer.start(store.address, folder, dirname(path));
-  const { exitCode, output } = await container.run(
-    [
-      ...[pinnedNode(), join(import.meta.dirname, 'measure.ts'), usageFile, pinnedNode(), path],
-      ...['rehearse', '--server-binary=/openbao/bao', `--seal-file=${sealFile}`],
-      `--secret=secret/${CANARY.name}`,
-    ],
-    env,
-  );
-  if (exitCode !== 0) throw new Error(`the rehearsal failed: ${output}`);
-  return JSON.parse(await readFile(usageFile, 'utf8')) as Usage;
+  return { REHEARSAL_SERVER: join(programs, 'bao'), REHEARSAL_SEAL_FILE: sealFile };
 }

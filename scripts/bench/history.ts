@@ -20,7 +20,7 @@ export async function benchHistory(bench: Bench): Promise<void> {
   const counts = COUNTS.filter((count) => bench.isSelected(`history ${count}`));
   const current = bench.executors.at(-1);
   if (counts.length === 0 || current === undefined) return;
-  await using source = await step('Start OpenBao', () => realSource(0));
+  await using source = await step('Start OpenBao', () => realSource(0, false));
   await using minio = await MinioServer.start();
   await using proxy = await FaultProxy.start(minio.address);
   const setup = await createSetup(bench, source, minio);

@@ -1,7 +1,7 @@
-/** Measures a program and its children. In a container: `node scripts/bench/measure.ts RESULT_FILE PROGRAM ARGUMENT…`. */
+/** Measures a program and its children. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 
 /** The resources that a program used. */
@@ -64,9 +64,4 @@ function peakOf(pid: string): number {
     // It has just ended.
     return 0;
   }
-}
-
-if (import.meta.main) {
-  const [resultFile = '', ...command] = process.argv.slice(2);
-  writeFileSync(resultFile, JSON.stringify(await measure(command, process.env)));
 }

@@ -19,6 +19,8 @@ export interface Bench {
   readonly executors: readonly Executor[];
   /** Whether a row with this name was selected. */
   readonly isSelected: (name: string) => boolean;
+  /** Whether real servers have a few large secrets instead of many small entries. */
+  readonly hasLargeSecrets: boolean;
   /** Overrides how often each row runs. */
   readonly rounds: number | undefined;
 }

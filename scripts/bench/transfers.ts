@@ -40,7 +40,7 @@ function supports({ bytes, level }: Snapshot, store: string, { stores, needs }: 
   return (stores?.includes(store) ?? true) && (needs === undefined || level === undefined);
 }
 
-/** Measures backups, restores and rehearsals, each beside the plain way with `curl` and `bao`. */
+/** Measures backups, restores, rehearsals and recoveries, each beside the plain way with `curl` and `bao`. */
 export async function benchTransfers(bench: Bench): Promise<void> {
   const commands = commandsOf(bench);
   const plan = SNAPSHOTS.flatMap((snapshot) => {
@@ -56,7 +56,7 @@ export async function benchTransfers(bench: Bench): Promise<void> {
   if (plan.length > 0) printHeader('snapshot', 'store', 'command', ...USAGE_COLUMNS);
   for (const { name, bytes, level, rows } of plan) {
     await using source = await step(`Prepare ${name}`, () =>
-      level === undefined ? realSource(bytes) : generatedSource(bytes, level),
+      level === undefined ? realSource(bytes, bench.hasLargeSecrets) : generatedSource(bytes, level),
     );
     for (const { store, start, selected } of rows) {
       await using server = await start();

@@ -7,7 +7,7 @@ import { KEY_ENTRIES, readCoreEntries } from './core-entries.ts';
 import { initializeWithSeal, makeRootToken, sendSnapshot, takeSnapshot } from './requests.ts';
 import { snapshotOf } from './rewrite-backup.ts';
 import { sealStanzas, type Seal } from './seal-configuration.ts';
-import { startServer, waitUntilActive, type Server, type ServerInput } from './server.ts';
+import { startServer, waitUntilActive, waitUntilStored, type Server, type ServerInput } from './server.ts';
 
 /** The encrypted root key, and the type of its seal. */
 const SEAL_ENTRIES = ['hsm/barrier-unseal-keys', 'seal-config'];
@@ -21,6 +21,8 @@ export interface MigratedSeal {
 
 /** A seal, and the backup whose root key it decrypts. */
 export interface MigrationInput extends Omit<ServerInput, 'stanzas'> {
+  /** Leaves the decryption to the migration, which saves five seconds. */
+  readonly isQuick?: boolean | undefined;
   readonly seal: Seal;
   readonly chunks: () => Promise<AsyncIterable<Buffer>>;
 }
@@ -37,10 +39,11 @@ export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> 
   const start = (options: Seal['options']): Promise<Server> =>
     startServer({
       ...input,
+      logsRestore: input.isQuick,
       stanzas: sealStanzas({ ...seal, options }),
     });
   try {
-    const unsealKey = await restoreKeys(await start(seal.options), keys, signal);
+    const unsealKey = await restoreKeys(await start(seal.options), keys, input);
     const entries = await migrate(await start({ ...seal.options, disabled: 'true' }), unsealKey, signal);
     return { entries, unsealKey };
   } catch (error) {
@@ -68,14 +71,18 @@ async function withPluginFolder(seal: Seal, folder: string): Promise<Seal> {
 }
 
 /**
- * Gives an empty server the keys of the backup, and stops it once its seal has decrypted them.
+ * Gives an empty server the keys of the backup, and stops it once it has them.
  * @returns its recovery key
  */
-async function restoreKeys(started: Server, keys: Buffer, signal: AbortSignal): Promise<string> {
+async function restoreKeys(
+  started: Server,
+  keys: Buffer,
+  { isQuick, signal }: MigrationInput,
+): Promise<string> {
   await using server = started;
   const { token, key, clusterId: initialId, recovery } = await initializeWithSeal(server, signal);
   await sendSnapshot(server.node, token, snapshotOf(Buffer.concat([keys, recovery])), signal);
-  await waitUntilActive(server, initialId, signal);
+  await (isQuick === true ? waitUntilStored : waitUntilActive)(server, initialId, signal);
   return key;
 }
 

@@ -9,6 +9,7 @@ import { tarHeader } from '../snapshot/tar-header.ts';
 import { readState } from '../snapshot/testing/read-state.ts';
 import { KEY_ENTRIES, readCoreEntries } from './core-entries.ts';
 import { rewriteBackup, snapshotOf } from './rewrite-backup.ts';
+import { unpackBackup } from './unpack-backup.ts';
 
 const backup = await readFile(join(import.meta.dirname, '../snapshot/testing/openbao-2.4.0.tar.gz'));
 const chunksOf = async function* (bytes: Buffer, size: number) {
@@ -26,7 +27,11 @@ const ADDED = Buffer.concat([
 async function rewrite(bytes: Buffer, size = 1_000) {
   const pieces: Buffer[] = [];
   let verified: VerifiedArchive | undefined;
-  for await (const piece of rewriteBackup(chunksOf(bytes, size), ADDED, (archive) => (verified = archive)))
+  for await (const piece of rewriteBackup(
+    unpackBackup(chunksOf(bytes, size)),
+    ADDED,
+    (archive) => (verified = archive),
+  ))
     pieces.push(piece);
   return { archive: Buffer.concat(pieces), verified };
 }
@@ -119,7 +124,7 @@ test('a sandbox gets no rate limits, and the external plugins of the backup are 
   let plugins: readonly string[] = [];
   const chunks = chunksOf(gzipSync(Buffer.concat([...tar, Buffer.alloc(1_024)])), 100);
   const pieces = await Array.fromAsync(
-    rewriteBackup(chunks, ADDED, (_archive, setup) => ({ plugins } = setup)),
+    rewriteBackup(unpackBackup(chunks), ADDED, (_archive, setup) => ({ plugins } = setup)),
   );
   expect(plugins).toEqual(['aws']);
   expect((await read(Buffer.concat(pieces))).keys).toEqual([

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
-import { ArchiveVerifier, type VerifiedArchive } from '../snapshot/archive.ts';
+import type { VerifiedArchive } from '../snapshot/archive.ts';
 import { StateReader } from '../snapshot/state.ts';
 import { TAR_BLOCK, tarFile, tarHeader } from '../snapshot/tar-header.ts';
-import type { TarListener } from '../snapshot/tar.ts';
 import { EntryPicker, KEY_ENTRIES } from './core-entries.ts';
+import type { BackupPiece } from './unpack-backup.ts';
 
 /** Audit devices come with the data. OpenBao does not respond if it can write to none of them, so a sandbox must not find any. */
 export const AUDIT_TABLES: readonly string[] = ['core/audit', 'core/local-audit'];
@@ -22,29 +22,24 @@ export interface BackupSetup {
 }
 
 /**
- * Verifies a backup while it streams, and yields it as a tar archive for a sandbox: without audit devices and rate limits, and with
+ * Yields a backup as a tar archive for a sandbox: without audit devices and rate limits, and with
  * added entries. The archive is completed only if the backup is valid.
  * @param added entries as stored in `state.bin`; they override those in the backup
  * @param onVerified is called before the end of the archive is yielded
  */
 export async function* rewriteBackup(
-  chunks: AsyncIterable<Buffer>,
+  pieces: AsyncIterable<BackupPiece>,
   added: Buffer,
   onVerified: (archive: VerifiedArchive, setup: BackupSetup) => void,
 ): AsyncGenerator<Buffer> {
   const rewriter = new Rewriter(added);
-  const verifier = new ArchiveVerifier(rewriter);
-  try {
-    for await (const chunk of chunks) {
-      await verifier.write(chunk);
-      yield* rewriter.take();
-    }
-    onVerified(await verifier.end(), rewriter.setup);
+  for await (const piece of pieces) {
+    if ('name' in piece) rewriter.begin(piece.name, piece.size);
+    else if ('bytes' in piece) rewriter.data(piece.bytes);
+    else onVerified(piece.verified, rewriter.setup);
     yield* rewriter.take();
-    yield Buffer.alloc(2 * TAR_BLOCK);
-  } finally {
-    verifier.destroy();
   }
+  yield Buffer.alloc(2 * TAR_BLOCK);
 }
 
 /** A snapshot with these entries and no others, as a tar archive. */
@@ -71,7 +66,7 @@ function sha256(content: Buffer): string {
 }
 
 /** Writes the files of a snapshot as it reads them. */
-class Rewriter implements TarListener {
+class Rewriter {
   readonly #added: Buffer;
   /** Checksums of `meta.json` and `state.bin` as they are written. */
   readonly #sums = new Map<string, string>();
@@ -123,16 +118,10 @@ class Rewriter implements TarListener {
 
   data(bytes: Buffer): void {
     this.#left -= bytes.length;
-    // The caller reuses the buffer after this call.
-    const copy = Buffer.from(bytes);
-    if (this.#name === 'state.bin') this.#addState(copy);
-    else this.#small = Buffer.concat([this.#small, copy]);
+    if (this.#name === 'state.bin') this.#addState(bytes);
+    else this.#small = Buffer.concat([this.#small, bytes]);
     if (this.#left === 0 && this.#name !== 'state.bin')
       this.#written.push(...tarFile(this.#name, this.#smallContent()));
-  }
-
-  end(): void {
-    // The end of the archive is written once the whole backup is verified.
   }
 
   #addState(bytes: Buffer): void {

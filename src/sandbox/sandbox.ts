@@ -10,7 +10,8 @@ import { confineNetwork } from './no-network.ts';
 import { initialize, initializeWithSeal, makeRootToken, sendSnapshot } from './requests.ts';
 import { rewriteBackup, type BackupSetup } from './rewrite-backup.ts';
 import { sealStanzas, unsetVariableHint, type Seal } from './seal-configuration.ts';
-import { NO_SPACE, startServer, waitUntilActive, waitUntilSealed, type Server } from './server.ts';
+import { NO_SPACE, startServer, waitUntilActive, waitUntilStored, type Server } from './server.ts';
+import { unpackBackup, type UnpackedBackup } from './unpack-backup.ts';
 import { unsealWith } from './unseal.ts';
 import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
 
@@ -30,6 +31,11 @@ export interface SandboxInput {
   readonly unsealKeys?: UnsealKeys | undefined;
   /** Environment variables for the seal. */
   readonly env: Readonly<Record<string, string>>;
+  /**
+   * Restarts the server as soon as it has stored the backup, instead of waiting out the five seconds that OpenBao gives its standbys. Not
+   * for a rehearsal, which measures a real restore.
+   */
+  readonly isQuick?: boolean | undefined;
   /** The command that repeats the run in our image, for a machine that cannot run a sandbox. */
   readonly containerCommand?: () => string;
   /** The bytes of the backup. For a seal that needs a network, its beginning is read twice. */
@@ -61,6 +67,14 @@ interface Sent {
   readonly setup: BackupSetup;
   /** Entries that were added to it. */
   readonly added: Buffer;
+}
+
+/** An empty server, and the backup that it is to get. */
+interface Loading {
+  readonly empty: Server;
+  readonly backup: UnpackedBackup;
+  /** Starts it again once it has replaced the data of the cluster with this ID. */
+  readonly restart: (initialId: string) => Promise<Server>;
 }
 
 interface Loaded extends Sent {
@@ -113,11 +127,17 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
     folder,
     confine: withoutNetwork,
   };
-  const start = async (): Promise<Server> => resources.use(await startServer(serverInput));
-  const empty = await start();
+  const empty = resources.use(await startServer({ ...serverInput, logsRestore: input.isQuick }));
+  const restart: Loading['restart'] = async (initialId) => {
+    await waitUntilStored(empty, initialId, signal);
+    await empty[Symbol.asyncDispose]();
+    return resources.use(await startServer(serverInput));
+  };
   input.requireFit?.(await empty.node.health(signal));
-  const loading = isStatic ? loadWithStaticSeal(empty, input) : loadWithShamir(empty, start, migrated, input);
-  const { server, archive, setup, added, open } = await loading;
+  using backup = unpackBackup(input.chunks());
+  const loading = { empty, backup, restart };
+  const loaded = isStatic ? loadWithStaticSeal(loading, input) : loadWithShamir(loading, migrated, input);
+  const { server, archive, setup, added, open } = await loaded;
   const { node } = server;
   if (open !== undefined) await requireAnyEngine({ node, token: open.token, signal }, archive);
   const auditDevices = async (): Promise<string[] | undefined> => {
@@ -133,11 +153,11 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
 }
 
 /** The recovery key of the empty server goes into the data, where it makes a root token. */
-async function loadWithStaticSeal(server: Server, input: SandboxInput): Promise<Loaded> {
-  const { node } = server;
+async function loadWithStaticSeal({ empty, backup, restart }: Loading, input: SandboxInput): Promise<Loaded> {
   const { signal } = input;
-  const { token, key, clusterId: initialId, recovery } = await initializeWithSeal(server, signal);
-  const sent = await sendBackup(node, token, recovery, input);
+  const { token, key, clusterId: initialId, recovery } = await initializeWithSeal(empty, signal);
+  const sent = await sendBackup({ empty, backup }, token, recovery, input);
+  const server = input.isQuick === true ? await restart(initialId) : empty;
   const clusterId = await waitUntilActive(server, initialId, signal, {
     keyHint: keyHint(sent.archive),
     maker: input.maker,
@@ -145,7 +165,7 @@ async function loadWithStaticSeal(server: Server, input: SandboxInput): Promise<
   return {
     ...sent,
     server,
-    open: { clusterId, keys: [key], token: await makeRootToken(node, [key], signal) },
+    open: { clusterId, keys: [key], token: await makeRootToken(server.node, [key], signal) },
   };
 }
 
@@ -162,25 +182,22 @@ function keyHint({ sealKeyId, rootKeyId = sealKeyId }: VerifiedArchive): string 
  * @param migrated a failure is thrown once it is known that the backup itself is not damaged
  */
 async function loadWithShamir(
-  empty: Server,
-  start: () => Promise<Server>,
+  { empty, backup, restart }: Loading,
   migrated: MigratedSeal | Failure | undefined,
   input: SandboxInput,
 ): Promise<Loaded> {
   const { signal } = input;
   const { token } = await initialize(empty.node, 'shamir', signal);
-  await waitUntilActive(empty, undefined, signal);
+  const initialId = await waitUntilActive(empty, undefined, signal);
   const added = migrated === undefined || migrated instanceof Failure ? Buffer.alloc(0) : migrated.entries;
-  const sent = await sendBackup(empty.node, token, added, input);
+  const sent = await sendBackup({ empty, backup }, token, added, input);
   if (migrated instanceof Failure) throw migrated;
   const given = migrated === undefined ? input.unsealKeys : { keys: [migrated.unsealKey], threshold: 1 };
   if (given === undefined) return { ...sent, server: empty };
-  await waitUntilSealed(empty, signal);
   // A server keeps its number of shares in memory, and refuses those of the backup until it restarts.
-  await empty[Symbol.asyncDispose]();
-  const server = await start();
+  const server = await restart(initialId);
   const keys = await unsealWith(server.node, given, signal);
-  const clusterId = await waitUntilActive(server, undefined, signal, { maker: input.maker });
+  const clusterId = await waitUntilActive(server, initialId, signal, { maker: input.maker });
   return {
     ...sent,
     server,
@@ -189,17 +206,17 @@ async function loadWithShamir(
 }
 
 async function sendBackup(
-  node: OpenBaoNode,
+  { empty, backup }: Omit<Loading, 'restart'>,
   token: string,
   added: Buffer,
-  { chunks, onStage, signal }: SandboxInput,
+  { onStage, signal }: SandboxInput,
 ): Promise<Sent> {
   let sent: Sent | undefined;
-  const tar = rewriteBackup(await chunks(), added, (archive, setup) => {
+  const tar = rewriteBackup(backup, added, (archive, setup) => {
     sent = { archive, setup, added };
     onStage('verified');
   });
-  await sendSnapshot(node, token, tar, signal);
+  await sendSnapshot(empty.node, token, tar, signal);
   if (sent === undefined)
     throw new Failure('internal', 'the sandbox accepted a backup that was not verified');
   onStage('accepted');

@@ -4,7 +4,11 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 
 /** The configuration of a server that only its Unix socket gives access to. */
-export async function serverConfiguration(data: string, socket: string, stanzas: object): Promise<object> {
+export async function serverConfiguration(
+  data: string,
+  socket: string,
+  { stanzas, logLevel }: { readonly stanzas: object; readonly logLevel: 'info' | 'warn' },
+): Promise<object> {
   const [api = '', raft = ''] = await freeAddresses(2);
   const unix = {
     address: socket,
@@ -31,7 +35,7 @@ export async function serverConfiguration(data: string, socket: string, stanzas:
     disable_mlock: true,
     // Vault only. Since 2.0 it otherwise requires a token to generate the first one.
     enable_unauthenticated_access: ['generate-root'],
-    log_level: 'warn',
+    log_level: logLevel,
     storage: [{ raft: { path: data, node_id: 'sandbox', performance_multiplier: 1 } }],
     listener: [{ unix }, { tcp }],
   };

@@ -27,6 +27,8 @@ export interface ServerInput {
   readonly confine: Confine;
   /** Starts it in recovery mode, in which it only gives access to its storage. */
   readonly isRecovery?: boolean;
+  /** Lets it log when it has stored a snapshot, for {@link Server.restored}. */
+  readonly logsRestore?: boolean | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -36,9 +38,11 @@ export interface Server extends AsyncDisposable {
   /** The last errors in its log. */
   readonly errors: () => string;
   readonly hasEnded: () => boolean;
+  /** Resolves when it has logged that a snapshot is on its disk, five seconds before it opens that data. */
+  readonly restored: Promise<void>;
 }
 
-const POLL_INTERVAL = 100;
+const POLL_INTERVAL = 20;
 /** Milliseconds that a server may need until it responds. */
 const START_TIMEOUT = 60_000;
 /** Milliseconds that a request may take. The first ones of a server wait for its election. */
@@ -51,6 +55,13 @@ const MAX_QUOTED_ERRORS = 4;
 const MAX_ERROR_LENGTH = 600;
 /** Harmless errors that every server logs while its data is replaced. */
 const HARMLESS_ERRORS = /cannot find peer|Raft RPC layer closed/;
+
+/** What Raft logs when a snapshot has replaced the database. */
+const RESTORED = /\[INFO\] +storage\.raft: restored user snapshot/;
+/** A server that cannot unseal itself at its start only warns. */
+const ERROR = /\[ERROR\]|^Error|panic:|failed to unseal core/i;
+/** It warns so too while it is empty. */
+const NOT_INITIALIZED = /none were found|not initialized/;
 
 /** Starts a server that only this user can reach, and waits until it responds. */
 export async function startServer(input: ServerInput): Promise<Server> {
@@ -81,13 +92,17 @@ async function spawnServer({
   confine,
   stanzas,
   isRecovery,
+  logsRestore,
 }: ServerInput): Promise<Server> {
   const [data, temporary] = [join(folder, 'data'), join(folder, 'tmp')];
   await Promise.all([data, temporary].map((path) => mkdir(path, { recursive: true })));
   await using resources = new AsyncDisposableStack();
   const socket = resources.use(await socketIn(folder, 'api.sock'));
   const file = resources.use(
-    await unnamedFile(folder, await serverConfiguration(data, socket.path, stanzas)),
+    await unnamedFile(
+      folder,
+      await serverConfiguration(data, socket.path, { stanzas, logLevel: logsRestore ? 'info' : 'warn' }),
+    ),
   );
   const mode = isRecovery ? ['-recovery'] : [];
   const [command, args] = confine(program, 'server', '-config=/proc/self/fd/3', ...mode);
@@ -102,7 +117,11 @@ async function spawnServer({
   const errors: string[] = [];
   let lastLine = '';
   for (const stream of [child.stdout, child.stderr]) keepErrors(stream as Readable, errors);
-  createInterface(child.stderr as Readable).on('line', (line) => (lastLine = line.trim() || lastLine));
+  const restored = Promise.withResolvers<undefined>();
+  createInterface(child.stderr as Readable).on('line', (line) => {
+    lastLine = line.trim() || lastLine;
+    if (RESTORED.test(line)) restored.resolve(undefined);
+  });
   const ended = once(child, 'close').catch((error: unknown) => errors.push(messageOf(error)));
   const node = new OpenBaoNode({ timeout: REQUEST_TIMEOUT, socketPath: socket.path }, 'http://localhost');
   const stopWatching = watchGroup(child.pid);
@@ -118,6 +137,7 @@ async function spawnServer({
     // A program that cannot be run, and its launcher, print their error in another form than the log has.
     errors: () => errors.join('; ') || (child.exitCode === null ? '' : lastLine.slice(0, MAX_ERROR_LENGTH)),
     hasEnded: () => child.exitCode !== null || child.signalCode !== null,
+    restored: restored.promise,
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   };
 }
@@ -127,9 +147,9 @@ function keepErrors(log: Readable, errors: string[]): void {
   let isKept = false;
   createInterface(log).on('line', (line) => {
     const continues = isKept && !/^\S+ \[[A-Z]+\]/.test(line);
-    isKept = continues || (/\[ERROR\]|^Error|panic:/i.test(line) && !HARMLESS_ERRORS.test(line));
+    isKept = continues || (ERROR.test(line) && !HARMLESS_ERRORS.test(line) && !NOT_INITIALIZED.test(line));
     if (!isKept) return;
-    const text = `${continues ? errors.pop() : ''} ${line.replace(/^(\S+ \[ERROR\]|\s*\|)/, '')}`;
+    const text = `${continues ? errors.pop() : ''} ${line.replace(/^(\S+ \[(ERROR|WARN)\]|\s*\|)/, '')}`;
     errors.push(text.replace(/\s+/g, ' ').trim().slice(0, MAX_ERROR_LENGTH));
     errors.splice(0, errors.length - MAX_QUOTED_ERRORS);
   });
@@ -151,8 +171,8 @@ export async function poll<T>(
   return undefined;
 }
 
-/** What OpenBao logs when the seal does not open the data that was restored. It does not retry. */
-const WITHOUT_KEY = /restore failed to get stored keys/;
+/** What OpenBao logs when the seal does not open the data that was restored, or that it finds at its start. */
+const WITHOUT_KEY = /restore failed to get stored keys|failed to unseal core|error unsealing core/;
 
 /** How the system reports a full disk. */
 export const NO_SPACE = /no space left|disk quota exceeded/i;
@@ -212,19 +232,27 @@ function requireProgress(server: Server, health: Health | undefined, { keyHint, 
 }
 
 /**
- * Waits until a server with a Shamir seal has applied data that needs another unseal key.
+ * Waits until a server has stored the snapshot that it has accepted, and so may be started again. Its log shows that first, if it has
+ * one. Otherwise it seals itself, or reports another cluster.
+ * @param before id of the cluster whose data it is replacing
  * @throws {Failure} `rehearsal-failed`
  */
-export async function waitUntilSealed(server: Server, signal: AbortSignal): Promise<void> {
-  const isSealed = await poll(server, UNSEAL_TIMEOUT, signal, () =>
-    server.node.health(signal).then(
-      ({ sealed }) => sealed || undefined,
-      () => undefined,
-    ),
+export async function waitUntilStored(server: Server, before: string, signal: AbortSignal): Promise<void> {
+  const done = new AbortController();
+  const stop = AbortSignal.any([signal, done.signal]);
+  const replaced = poll(server, UNSEAL_TIMEOUT, stop, async () => {
+    const health = await server.node.health(stop).catch(() => undefined);
+    return health?.sealed === true || (health?.clusterId ?? before) !== before || undefined;
+  });
+  const isStored = await Promise.race([replaced, server.restored.then(() => true)]).finally(() =>
+    done.abort(),
   );
-  if (isSealed === undefined || NO_SPACE.test(server.errors()))
+  if (isStored === undefined || NOT_STORED.test(server.errors()))
     throw serverFailure(server, 'did not apply the backup', RESOURCES_HINT);
 }
+
+/** A server that could not store a snapshot seals itself too. */
+const NOT_STORED = /error while restoring raft snapshot/;
 
 const RESOURCES_HINT =
   'Check that it has enough memory and disk space, and that its version fits the backup.';

@@ -71,6 +71,7 @@ export function sandboxOpener(
     if ((settings.seal ?? settings.unsealKeys) === undefined) throw sealed(manifest, settings);
     const { sandbox, used } = await openWithEitherSeal(settings, {
       chunks: () => reader.read(manifest.key, signal),
+      isQuick: true,
       onStage: () => undefined,
       signal,
     });
