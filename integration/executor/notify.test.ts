@@ -1,6 +1,7 @@
 import type { RequestListener } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
+import { checkUrls } from '../../src/executor/cli/notify/check-urls.ts';
 import { notify } from '../../src/executor/cli/notify/notify.ts';
 import { LocalServer } from '../servers/local-server.ts';
 
@@ -55,6 +56,12 @@ test.each<[string, RequestListener, number, RegExp]>([
   ['responds with 404', status(404), 1, /^warning: .* responded with 404\. Check the URL/],
   ['redirects', status(307), 1, /^warning: .* a redirect \(307\)\. Give the final URL/],
   ['closes the connection', ({ socket }) => void socket.destroy(), 3, /^warning: .* connection reset/],
+  [
+    'is unknown to healthchecks',
+    (_request, response) => void response.end('OK (not found)'),
+    1,
+    /^warning: .* ignored it: not found/,
+  ],
   ['never ends its response', (_request, response) => void response.write('O'), 1, /^reported/],
 ])('NOT-2: a URL that %s', async (_what, respond, attempts, line) => {
   const paths: unknown[] = [];
@@ -107,4 +114,30 @@ test('a Job whose Secret has no URL warns', async () => {
   expect(await reportTo('', { BACKUP_CRON_JOB: 'bao-backup' })).toMatch(
     /^warning: .* notifySecretRef does not exist/,
   );
+});
+
+test('a good run warns of a URL for failures that is none, and a failure at the URL for success is not called reported', async () => {
+  await using server = await LocalServer.start(status(200));
+  const url = `${server.address}/${TOKEN}`;
+  expect(await reportTo(url, { BACKUP_FAILURE_URL: TOKEN })).toMatch(
+    /^reported.*\nwarning: BACKUP_FAILURE_URL is never called/,
+  );
+  const failed = { ...report, failure: { code: 'store-failed', exitCode: 27, message: 'down' } };
+  const env = { BACKUP_SUCCESS_URL: url, BACKUP_FAILURE_URL: url };
+  expect(await notify('backup', { ...run, report: failed, env })).toMatch(
+    /^warning: .* records a failure as a success/,
+  );
+});
+
+test('check finds a wrong URL, and sends a test failure only when it is asked to', async () => {
+  const bodies: unknown[] = [];
+  await using server = await LocalServer.start((request, response) => {
+    void text(request).then((body) => response.end(String(bodies.push(JSON.parse(body)))));
+  });
+  const env = { BACKUP_FAILURE_URL: `${server.address}/a`, COPY_SUCCESS_URL: 'nowhere' };
+  const wrong = { check: 'url', ok: false, optional: false };
+  expect(await checkUrls({ ...run, env }, false)).toMatchObject([wrong]);
+  expect(await checkUrls({ ...run, env }, true)).toMatchObject([wrong, { check: 'test', ok: true }]);
+  expect(bodies).toMatchObject([{ status: 'failure', code: 'test', cluster: 'bao' }]);
+  expect(await checkUrls({ ...run, env: {} }, true)).toMatchObject([{ check: 'test', ok: false }]);
 });

@@ -8,8 +8,21 @@ export function describeProtection(protection: Protection | undefined): string[]
   return [
     '',
     `Protection of the bucket: ${summaryOf(protection)}`,
+    ...limitsOf(protection),
     ...(needs === undefined ? [] : [`  To see all of its protection, allow ${needs}.`]),
     ...(error === undefined ? [] : [`  ${error}`]),
+  ];
+}
+
+function limitsOf({ kind, removable, blobsOnly }: Protection): string[] {
+  if (kind === 'lock' && removable === undefined)
+    return [
+      '  The store does not report whether that policy is locked. Until it is, an administrator can lift it.',
+    ];
+  if (blobsOnly !== true) return [];
+  return [
+    '  That does not cover the container, which the account key and Storage Blob Data Contributor may delete: turn on',
+    '  soft delete for containers too. The account key can also switch soft delete off.',
   ];
 }
 

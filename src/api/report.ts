@@ -1,3 +1,4 @@
+import { wouldDeleteSchema } from './would-delete.ts';
 import * as z from 'zod';
 import { productSchema } from './product.ts';
 import { protectionSchema, splitPoliciesSchema } from './protection.ts';
@@ -167,9 +168,12 @@ const copySchema = z.object({
 });
 
 const findingSchema = z.object({
-  /** `server` or `store`. Missing from older executors, like `check`. */
+  /** `server`, `store` or `notification`. Missing from older executors, like `check`. */
   side: z.string().optional(),
-  /** Of the server: `leader`, `login`, `snapshot`. Of the store: `settings`, `write`, `abort`, `read`, `list`, `delete`, `pins`. */
+  /**
+   * Of the server: `leader`, `login`, `snapshot`, `seal`. Of the store: `settings`, `write`, `abort`, `read`, `list`, `delete`,
+   * `class`, `latest`, `pins`. Of notifications: `url`, `test`.
+   */
   check: z.string().optional(),
   /** Title for people. */
   what: z.string(),
@@ -191,12 +195,14 @@ const resultSchema = z.looseObject({
   failure: failureSchema.optional().catch(undefined),
   /** Set if fields or entries of lists were left out to fit a termination message. The log has them. */
   cut: z.boolean().optional().catch(undefined),
-  /** For a failed `check`: `server` or `store`, whichever caused `failure`. Missing from older executors. */
+  /** For a failed `check`: the side of the finding that caused `failure`. Missing from older executors. */
   failedAt: z.string().optional().catch(undefined),
   /** For `check`: key of the backup that `latest` means. */
   latest: z.string().optional().catch(undefined),
   /** What `check` has tested. */
   findings: z.array(findingSchema).readonly().optional().catch(undefined),
+  /** For `check`: what retention would delete now. Missing without limits, and from older executors. */
+  wouldDelete: wouldDeleteSchema.optional().catch(undefined),
   /** For `check`: what protects the bucket. */
   protection: protectionSchema.optional().catch(undefined),
   /** For `check`: the policies of the set-up in which backups cannot delete. */

@@ -90,7 +90,7 @@ export function formatBytes(bytes: number): string {
     rest /= 1000;
     unit += 1;
   }
-  return `${unit === 0 ? rest : rest.toFixed(1)} ${units[unit] ?? ''}`;
+  return `${unit === 0 ? Math.round(rest) : rest.toFixed(1)} ${units[unit] ?? ''}`;
 }
 
 /** Formats milliseconds: `850 ms`, `12.3 s`, `4 min 05 s`, `3 h 20 min`. */

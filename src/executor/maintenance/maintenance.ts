@@ -14,7 +14,7 @@ import { Unlisted } from '../repository/unlisted.ts';
 import { noteUnlisted } from '../repository/unlisted-note.ts';
 import { adoptOrphans } from './adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from './apply-plan.ts';
-import { requireReadable, requireUsable, UnusableBackup } from './own-backup.ts';
+import { requireReadable, requireReadableClass, requireUsable, UnusableBackup } from './own-backup.ts';
 import { planFor } from './plan.ts';
 import { updateIndex } from './update-index.ts';
 
@@ -26,6 +26,8 @@ export interface MaintenanceInput {
   readonly invalidRules?: Failure | undefined;
   /** The backup just made. The others are compared with it. */
   readonly made: BackupManifest;
+  /** The class that it was stored in. */
+  readonly storageClass?: string | undefined;
   /** Key of a backup that is right although it seems to have lost data. */
   readonly accepted?: string | undefined;
   /** The addresses of the cluster's servers. */
@@ -116,6 +118,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     );
   };
   await requireReadable(made, signal);
+  requireReadableClass(made, input.storageClass);
   await step('retention', retain, isGrowing);
   if (catalogue !== undefined) {
     done.notes.push(

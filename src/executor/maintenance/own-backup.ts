@@ -1,17 +1,18 @@
 import { asFailure, Failure } from '../../base/failure.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
+import { isArchiveClass } from '../../stores/archive-class.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import { formatManifest, readManifest } from '../repository/manifest-io.ts';
 import { withoutKey } from '../repository/object-faults.ts';
 
 /** A run has stored a backup that a restore refuses. It is no success, and no other backup is deleted in its favour. */
 export class UnusableBackup extends Failure {
-  constructor(key: string, cause: Failure) {
+  constructor(key: string, cause: Failure, fix = 'Correct the cause') {
     super(
       'backup-unusable',
       `${key} is stored, but a restore cannot use it: ${withoutKey(cause.message, key)}`,
       {
-        hint: 'Nothing was deleted. Correct the cause, and back up again.',
+        hint: `Nothing was deleted. ${fix}, and back up again.`,
         cause,
       },
     );
@@ -35,7 +36,27 @@ export async function requireReadable(made: BackupManifest, signal: AbortSignal)
  * whose manifest is not listed yet has been waited for.
  * @throws {UnusableBackup}
  */
-export function requireUsable({ key }: BackupManifest, { unusable }: Catalogue): void {
+export function requireUsable({ key }: BackupManifest, { backups, unusable }: Catalogue): void {
+  if (backups.some((each) => each.key === key && each.archived === true)) throw archived(key);
   const found = unusable.find((each) => each.key === key && ['damaged', 'archived'].includes(each.reason));
   if (found !== undefined) throw new UnusableBackup(key, found.failure);
+}
+
+/**
+ * Like {@link requireUsable}, for credentials that may not list.
+ * @throws {UnusableBackup}
+ */
+export function requireReadableClass({ key }: BackupManifest, storageClass: string | undefined): void {
+  if (isArchiveClass(storageClass)) throw archived(key);
+}
+
+/** The fix for backups that go straight into an archive tier. */
+export const ARCHIVE_FIX = 'Use an archive class only for a copy: remove target.storageClass';
+
+function archived(key: string): UnusableBackup {
+  const cause = new Failure(
+    'object-archived',
+    'it is in an archive tier, from which it takes hours to get it back',
+  );
+  return new UnusableBackup(key, cause, ARCHIVE_FIX);
 }

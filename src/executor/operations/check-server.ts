@@ -1,8 +1,11 @@
 import type { ReportedServer } from '../../api/report.ts';
-import { Failure } from '../../base/failure.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
 import { findLeader, withNodes } from '../../openbao/leader.ts';
 import { login, type Credentials, type Session } from '../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../../openbao/node.ts';
+import { DEFAULT_SNAPSHOT_LIMITS } from '../../openbao/snapshot.ts';
+import { openSnapshot } from '../../openbao/snapshot-source.ts';
+import { verifyStream } from '../../snapshot/verify-stream.ts';
 import { runCheck, type Check, type Finding } from './finding.ts';
 
 const serverCheck = (check: Check['check']): Check => ({ side: 'server', check, optional: false });
@@ -16,7 +19,7 @@ export interface ServerCheck {
   readonly server?: ReportedServer | undefined;
 }
 
-/** Tests what a backup needs from OpenBao: an active server, a login, and the permission to read a snapshot. */
+/** Tests what a backup needs from OpenBao: an active server, a login, the permission to read a snapshot, and a seal that signs it. */
 export async function checkServer(
   cluster: ClusterAccess,
   credentials: () => Credentials,
@@ -43,7 +46,9 @@ export async function checkServer(
     );
     if (session === undefined) return { findings, server };
     const { token } = session;
-    findings.push(await runCheck(serverCheck('snapshot'), () => mayRead(active, token, signal)));
+    const snapshot = await runCheck(serverCheck('snapshot'), () => mayRead(active, token, signal));
+    findings.push(snapshot);
+    if (snapshot.ok) findings.push(...(await checkSeal({ cluster, leader: active, token }, server, signal)));
   } finally {
     await session?.end();
     active.close();
@@ -87,4 +92,36 @@ async function mayRead(leader: OpenBaoNode, token: string, signal: AbortSignal):
   throw new Failure('server-forbidden', 'the token has no permission to read snapshots', {
     hint: `Add to its policy: path "${SNAPSHOT}" { capabilities = ["read"] }`,
   });
+}
+
+/** Seals whose key the server has in its memory. */
+const LOCAL_SEALS = ['shamir', 'static'];
+/** Milliseconds for which the test of a seal reads. */
+const SEAL_BUDGET = 30_000;
+
+/** A server runs on without its KMS. Only the end of a snapshot shows whether that still signs, so one is read and discarded. */
+async function checkSeal(
+  access: { readonly cluster: ClusterAccess; readonly leader: OpenBaoNode; readonly token: string },
+  server: ReportedServer | undefined,
+  signal: AbortSignal,
+): Promise<Finding[]> {
+  const { clusterId, sealType = 'shamir' } = server ?? {};
+  if (clusterId === undefined || LOCAL_SEALS.includes(sealType)) return [];
+  const limits = { ...DEFAULT_SNAPSHOT_LIMITS, budget: SEAL_BUDGET };
+  const request = { ...access, clusterId, sealType, limits, standbys: true, log: () => undefined };
+  const test = async (): Promise<string> => {
+    try {
+      await verifyStream((await openSnapshot(request, signal)).chunks);
+      return `${sealType} has signed a snapshot`;
+    } catch (error) {
+      const { code, message, hint = '' } = asFailure(error);
+      if (code === 'yielded')
+        return 'not tested: the snapshot takes too long. A backup shows whether it works';
+      throw new Failure(code, message, {
+        cause: error,
+        hint: `Check that the servers reach their ${sealType} seal, and that its login is still valid. ${hint}`.trim(),
+      });
+    }
+  };
+  return [await runCheck(serverCheck('seal'), test)];
 }

@@ -1,28 +1,33 @@
 import type { ReportedResult, ReportedVerdict } from '../../api/report.ts';
-import { messageOf, type Failure } from '../../base/failure.ts';
+import { messageOf } from '../../base/failure.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { pinFailure } from '../maintenance/missing-pins.ts';
+import { previewPlan } from '../maintenance/plan.ts';
 import { newestOf, summarizeBackups, verdictOn } from '../repository/inventory.ts';
 import { PERMISSIONS, type Permission } from '../repository/permissions.ts';
+import type { RetentionPolicy } from '../../history/retention.ts';
+import { hasLimit } from '../../history/retention-limits.ts';
 import { judge, type LatestQuery } from '../../history/verdict.ts';
 import type { Repository } from '../repository/repository.ts';
-import { runCheck, type Finding } from './finding.ts';
+import { latestFindings, wouldDeleteOf } from './check-backups.ts';
+import { findingOf, runCheck, type Finding } from './finding.ts';
 
 /** The findings about the store, and its backups. */
-export interface StoreCheck extends Pick<ReportedResult, 'inventory' | 'recent' | 'latest' | 'protection'> {
+export interface StoreCheck extends Pick<
+  ReportedResult,
+  'inventory' | 'recent' | 'latest' | 'protection' | 'wouldDelete'
+> {
   readonly findings: readonly Finding[];
   readonly verdict?: ReportedVerdict | undefined;
   /** Why a restore of `latest` is refused, besides a predecessor. */
   readonly doubts?: readonly string[];
-  /** The error that backups will end with, if a pin names no backup. */
-  readonly missingPin?: Failure | undefined;
 }
 
 /** The cluster that a check is for. */
 export interface CheckedCluster extends LatestQuery {
-  /** Whether its backups have retention limits, and so have to delete. */
-  readonly hasRetention: boolean;
-  readonly pinned?: readonly string[] | undefined;
+  readonly policy: RetentionPolicy;
+  /** The addresses of its servers. */
+  readonly addresses?: readonly string[] | undefined;
 }
 
 /** What happens without each permission. */
@@ -50,12 +55,24 @@ export async function checkStore(
   const tested = await checkPermissions(repository, signal);
   const passed = new Set(tested.filter(({ ok }) => ok).map(({ check }) => check));
   // A key without delete is recommended, as long as another program can read and prune what it writes.
-  const mayLackDelete = !viewer.hasRetention && passed.has('read') && passed.has('list');
-  return {
-    findings: mayLackDelete ? tested.map(acceptMissingDelete) : tested,
-    ...(passed.has('write') && { protection: withLock(await readProtection(repository, signal), tested) }),
-    ...(passed.has('list') && (await summarize(repository, viewer, signal))),
+  const mayLackDelete = !hasLimit(viewer.policy) && passed.has('read') && passed.has('list');
+  const protection = passed.has('write') && {
+    protection: withLock(await readProtection(repository, signal), tested),
   };
+  const { findings = [], ...summary } = passed.has('list') ? await summarize(repository, viewer, signal) : {};
+  const permissions = tested
+    .map(acceptLock)
+    .map((each) => (mayLackDelete ? acceptMissingDelete(each) : each));
+  return { findings: [...permissions, ...findings], ...protection, ...summary };
+}
+
+/** Retention deletes a backup once its lock has ended, so a lock is no missing permission. */
+function acceptLock(finding: Finding): Finding {
+  const { side, check, optional, failure } = finding;
+  if (check !== 'delete' || !(failure instanceof ObjectProtected)) return finding;
+  const description =
+    "not determined: the bucket's lock protects the test object. This key may be able to delete what is no longer locked";
+  return { side, check, optional, ok: true, description };
 }
 
 function acceptMissingDelete(finding: Finding): Finding {
@@ -101,21 +118,28 @@ async function summarize(
   repository: Repository,
   viewer: CheckedCluster,
   signal: AbortSignal,
-): Promise<Omit<StoreCheck, 'findings'>> {
-  const { now, origin, pinned = [] } = viewer;
+): Promise<Partial<StoreCheck>> {
+  const { now, origin, policy } = viewer;
   try {
     const catalogue = await repository.list(signal);
     const { backups, modified } = catalogue;
     const verdict = judge(catalogue, viewer);
     const { latest, doubts } = verdict;
     const changes = await repository.readChanges(now, signal);
+    const inventory = summarizeBackups(catalogue, viewer, { changes, verdict });
+    const planning = { ...viewer, repository, catalogue, signal };
+    const missingPin = pinFailure(policy.pinned ?? [], [...modified.keys()]);
     return {
-      inventory: summarizeBackups(catalogue, viewer, { changes, verdict }),
+      inventory,
       latest: latest?.key,
       verdict: verdictOn(catalogue, viewer, verdict),
       doubts: doubts.filter(({ reason }) => reason !== 'OtherCluster').map(({ message }) => message),
       recent: newestOf(backups, now, origin),
-      missingPin: pinFailure(pinned, [...modified.keys()]),
+      wouldDelete: hasLimit(policy) ? wouldDeleteOf(await previewPlan(planning)) : undefined,
+      findings: [
+        ...latestFindings(catalogue, latest, inventory.unusable),
+        ...findingOf({ side: 'store', check: 'pins', optional: false }, missingPin),
+      ],
     };
   } catch {
     signal.throwIfAborted();

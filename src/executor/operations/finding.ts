@@ -12,8 +12,19 @@ export interface Finding extends Check {
 
 /** One thing that `check` tests. */
 export interface Check {
-  readonly side: 'server' | 'store';
-  readonly check: 'leader' | 'login' | 'snapshot' | 'settings' | 'pins' | Permission;
+  readonly side: 'server' | 'store' | 'notification';
+  readonly check:
+    | 'leader'
+    | 'login'
+    | 'snapshot'
+    | 'seal'
+    | 'settings'
+    | 'class'
+    | 'latest'
+    | 'pins'
+    | 'url'
+    | 'test'
+    | Permission;
   /** Whether backups can be made without it. */
   readonly optional: boolean;
 }
@@ -28,4 +39,9 @@ export async function runCheck(check: Check, test: () => Promise<string>): Promi
     const optional = check.optional && failure.code !== 'config' && !(failure instanceof Unlisted);
     return { ...check, ok: false, optional, description: failure.message, failure };
   }
+}
+
+/** A finding about something that was seen without a test of its own; none without a failure. */
+export function findingOf(check: Check, failure: Failure | undefined): Finding[] {
+  return failure === undefined ? [] : [{ ...check, ok: false, description: failure.message, failure }];
 }

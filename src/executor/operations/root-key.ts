@@ -1,6 +1,7 @@
-import type { VerifiedArchive } from '../../snapshot/archive.ts';
-
-type SealKeys = Pick<VerifiedArchive, 'sealKeyId' | 'rootKeyId'>;
+interface SealKeys {
+  readonly sealKeyId?: string | undefined;
+  readonly rootKeyId?: string | undefined;
+}
 
 /** The seal key that encrypts the root key of a snapshot, if it is not the one that signed the checksums. */
 export function rootSealKeyOf({ sealKeyId, rootKeyId }: SealKeys): string | undefined {
@@ -13,7 +14,11 @@ export function rootKeyWarning(archive: SealKeys): string | undefined {
   if (id === undefined) return undefined;
   return (
     `the root key of this backup is encrypted with seal key ${JSON.stringify(id)}, its checksums with ` +
-    `${JSON.stringify(archive.sealKeyId ?? '')}. Every server needs both (static seal: previous_key). ` +
+    `${JSON.stringify(archive.sealKeyId ?? '')}. Every server needs both (static seal: previous_key; transit: min_decryption_version). ` +
     'Without the first, OpenBao accepts the backup and stays sealed at its next start.'
   );
 }
+
+/** What to do while new backups have such a root key. */
+export const ROOT_KEY_FIX =
+  'A restart of the active server encrypts the root key with the current key. Keep the earlier one until the backups from before that are gone.';

@@ -48,6 +48,10 @@ export function doctorCommand({ connect, output, process, log, signal }: Context
     'test the login, bucket and seal key of backups, and print the smallest policy',
   )
     .addOption(operatorNamespaceOption())
+    .option(
+      '--send-test-failure',
+      'report a made-up failure to the failureUrl of spec.backup.notifySecretRef',
+    )
     .addHelpText(
       'after',
       helpText({
@@ -61,29 +65,38 @@ export function doctorCommand({ connect, output, process, log, signal }: Context
         ],
       }),
     )
-    .action(async (name: string | undefined, { operatorNamespace }: OperatorFlags) => {
-      const access = await connect('change');
-      const cluster = await findAppliedCluster(access, name, { log, signal });
-      const state = await readClusterState(access, cluster, { operatorNamespace, now: new Date() });
-      const outcome = await checkBackups(access, cluster, { log, signal });
-      const copies = outcome === undefined ? [] : await checkCopies(access, cluster, { log, signal });
-      const result = doctorResult(state, outcome, await adviceOnNotify(access.client, state), copies);
-      output(result, () => describeDoctorResult(result));
-      process.exitCode = result.exitCode;
-      if (outcome !== undefined) await requestListing(access, cluster, outcome, { log, signal });
-    });
+    .action(
+      async (
+        name: string | undefined,
+        { operatorNamespace, sendTestFailure }: OperatorFlags & { sendTestFailure?: boolean },
+      ) => {
+        const access = await connect('change');
+        const cluster = await findAppliedCluster(access, name, { log, signal });
+        const state = await readClusterState(access, cluster, { operatorNamespace, now: new Date() });
+        const outcome = await checkBackups(access, cluster, sendTestFailure ? ['--send-test-failure'] : [], {
+          log,
+          signal,
+        });
+        const copies = outcome === undefined ? [] : await checkCopies(access, cluster, { log, signal });
+        const result = doctorResult(state, outcome, await adviceOnNotify(access.client, state), copies);
+        output(result, () => describeDoctorResult(result));
+        process.exitCode = result.exitCode;
+        if (outcome !== undefined) await requestListing(access, cluster, outcome, { log, signal });
+      },
+    );
 }
 
 /** Undefined without `spec.backup`, and if the pod would wait for a Secret forever. */
 async function checkBackups(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
+  flags: readonly string[],
   progress: Progress,
 ): Promise<Outcome | undefined> {
   if (shownSpecOf(cluster).backup === undefined || hasReason(cluster, 'SecretNotUsable')) return undefined;
   return runForReport(
     access,
-    checkJob(await findBackupCronJob(access, cluster), cluster.metadata.name),
+    checkJob(await findBackupCronJob(access, cluster), cluster.metadata.name, flags),
     progress,
   );
 }

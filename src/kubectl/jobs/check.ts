@@ -14,9 +14,13 @@ const START_TIMEOUT = 60_000;
 const DEADLINE_SECONDS = 300;
 
 /** A Job that runs `backup-executor check` with the settings of backups. */
-export function checkJob(cronJob: Stored<CronJob>, cluster: string): KubeManifest<Job> {
+export function checkJob(
+  cronJob: Stored<CronJob>,
+  cluster: string,
+  flags: readonly string[] = [],
+): KubeManifest<Job> {
   const name = `${cluster}-doctor-${stampOf(new Date())}`;
-  return adHocJob(cronJob, name, DEADLINE_SECONDS, { args: ['check', '--output=json'] });
+  return adHocJob(cronJob, name, DEADLINE_SECONDS, { args: ['check', '--output=json', ...flags] });
 }
 
 /**

@@ -1,5 +1,6 @@
 import { describePolicies, describeProtection } from '../../api/describe-protection.ts';
 import type { Inventory, ReportedResult } from '../../api/report.ts';
+import { describeWouldDelete } from '../../api/would-delete.ts';
 import { printable } from './text.ts';
 
 /** Formats the report of `backup-executor check`: its findings, the backups in the bucket, its protection, and policies. */
@@ -7,6 +8,7 @@ export function describeCheck(report: ReportedResult): string[] {
   return [
     ...findingsIn(report).map(printable),
     ...inventoryIn(report.inventory),
+    ...describeWouldDelete(report.wouldDelete).map(printable),
     ...describeProtection(report.protection).map(printable),
     ...describePolicies(report),
   ];

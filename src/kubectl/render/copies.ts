@@ -17,9 +17,11 @@ export function copiesIn(copies: readonly CopyStatus[], now: Date): string[] {
   });
 }
 
-/** The lines of `doctor` about one copy. Those about OpenBao would repeat the check of the first store. */
+/** The lines of `doctor` about one copy. Those about OpenBao would repeat the check of the first store, and a copy may be archived. */
 export function describeCopyCheck({ name, check, failure }: CopyCheck): string[] {
-  const findings = check?.findings?.filter(({ side }) => side !== 'server');
+  const findings = check?.findings?.filter(
+    ({ side, check: what, code }) => side !== 'server' && what !== 'class' && code !== 'object-archived',
+  );
   const lines =
     check && findings
       ? describeCheck({ ...check, findings })

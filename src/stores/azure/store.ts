@@ -183,7 +183,7 @@ export class AzureStore implements ObjectStore {
         this.#service.getProperties(options),
       );
       if (deleteRetentionPolicy?.enabled === true)
-        return { kind: 'soft-delete', days: deleteRetentionPolicy.days };
+        return { kind: 'soft-delete', days: deleteRetentionPolicy.days, blobsOnly: true };
       return {
         kind: 'unknown',
         error: 'It has no immutability policy and no soft delete. Azure does not report versioning.',

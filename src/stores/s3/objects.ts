@@ -1,3 +1,4 @@
+import { isArchiveClass } from '../archive-class.ts';
 import { GetObjectCommand, type _Object, type GetObjectCommandOutput } from '@aws-sdk/client-s3';
 import type { Readable } from 'node:stream';
 import { Failure } from '../../base/failure.ts';
@@ -57,5 +58,5 @@ async function sizeBeside(body: Readable, uri: string, size: ObjectRead['size'])
 /** An entry of a list of objects or versions. */
 export function infoOf({ Key, Size, LastModified, StorageClass }: _Object): ObjectInfo {
   const info = { key: Key ?? '', bytes: Size ?? 0, modified: LastModified ?? new Date(0) };
-  return StorageClass === 'GLACIER' || StorageClass === 'DEEP_ARCHIVE' ? { ...info, archived: true } : info;
+  return isArchiveClass(StorageClass) ? { ...info, archived: true } : info;
 }

@@ -11,6 +11,7 @@ import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
 import { runMaintenance, type MaintenanceResult } from '../../maintenance/maintenance.ts';
 import { makeBackup, type BackupResult } from '../../operations/backup.ts';
+import { ROOT_KEY_FIX, rootKeyWarning } from '../../operations/root-key.ts';
 import { summaryOf } from '../../repository/inventory.ts';
 import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { explainHold } from '../explain-hold.ts';
@@ -80,13 +81,16 @@ export const backupCommand: Command = {
       policy,
       invalidRules,
       made: made.manifest,
+      storageClass: settings.storageClass,
       accepted,
       addresses: cluster.addresses,
       now: now(),
       signal,
     });
     const uploadNote = settings.concurrency === undefined ? undefined : repository.uploadNote;
-    const notes = [made.warning, uploadNote, ...done.notes].filter((note) => note !== undefined);
+    const notes = [made.warning, rootKeyNote(made), uploadNote, ...done.notes].filter(
+      (note) => note !== undefined,
+    );
     return {
       data: dataOf(made, { ...done, notes }),
       text: textOf(made, { ...done, notes }, settings),
@@ -95,6 +99,11 @@ export const backupCommand: Command = {
     };
   },
 };
+
+function rootKeyNote({ manifest: { seal } }: BackupResult): string | undefined {
+  const warning = rootKeyWarning({ sealKeyId: seal.keyId, rootKeyId: seal.rootKeyId });
+  return warning && `${warning} ${ROOT_KEY_FIX}`;
+}
 
 function limitsOf(settings: Settings): SnapshotLimits {
   const standard = DEFAULT_SNAPSHOT_LIMITS;

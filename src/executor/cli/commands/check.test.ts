@@ -5,6 +5,7 @@ import { expect, test } from '@jest/globals';
 import type { Settings } from '../../../api/settings.ts';
 import { recordings, replay } from '../../../openbao/testing/recordings.ts';
 import { objectKey, type BackupKind } from '../../../snapshot/keys.ts';
+import type { BackupManifest } from '../../../snapshot/manifest.ts';
 import { aManifest } from '../../../snapshot/testing/manifest.ts';
 import { checkCommand } from './check.ts';
 import type { CommandResult } from '../command.ts';
@@ -26,6 +27,28 @@ async function check(situation: string, bucket: string, more: Settings = {}): Pr
     progress: () => undefined,
     signal: AbortSignal.timeout(60_000),
   });
+}
+
+function addBackup(
+  folder: string,
+  day: number,
+  { kind = 'scheduled', id = 'aaaaaaaa', ...more }: Partial<BackupManifest> & { id?: string } = {},
+): string {
+  const time = new Date(Date.UTC(2020, 0, day));
+  const key = objectKey({ pathPrefix: '', namespace: 'default', cluster: 'bao', time, kind, clusterId: id });
+  const manifest = aManifest({
+    key,
+    kind,
+    bytes: 4,
+    started: time,
+    finished: time,
+    cluster: { id, name: '' },
+    ...more,
+  });
+  mkdirSync(join(folder, 'default/bao'), { recursive: true });
+  writeFileSync(join(folder, key), 'snap');
+  writeFileSync(join(folder, `${key}.json`), JSON.stringify(manifest));
+  return key;
 }
 
 test.each([
@@ -61,30 +84,8 @@ test.each([
 
 test('the latest backup is never a pre-restore one, and a predecessor is named', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'check-'));
-  const add = (day: number, kind: BackupKind, id: string): string => {
-    const time = new Date(Date.UTC(2020, 0, day));
-    const key = objectKey({
-      pathPrefix: '',
-      namespace: 'default',
-      cluster: 'bao',
-      time,
-      kind,
-      clusterId: id,
-    });
-    const manifest = aManifest({
-      key,
-      kind,
-      bytes: 4,
-      started: time,
-      finished: time,
-      cluster: { id, name: '' },
-    });
-    writeFileSync(join(folder, key), 'snap');
-    writeFileSync(join(folder, `${key}.json`), JSON.stringify(manifest));
-    return key;
-  };
+  const add = (day: number, kind: BackupKind, id: string): string => addBackup(folder, day, { kind, id });
   try {
-    mkdirSync(join(folder, 'default/bao'), { recursive: true });
     const first = add(1, 'manual', 'aaaaaaaa');
     add(2, 'pre-restore', 'bbbbbbbb');
     expect((await check('sealed', folder)).text).toContain(`the latest is ${first}`);
@@ -114,4 +115,34 @@ test('a pin that names no backup fails the check, and is a warning in a Job', as
   mkdirSync(join(folder.path, 'default/bao'), { recursive: true });
   writeFileSync(join(folder.path, key), 'snap');
   expect(await pins({})).toEqual([]);
+});
+
+test('what retention would delete takes a few lines, and nothing is deleted', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'check-'));
+  const keys = Array.from({ length: 40 }, (_key, day) => addBackup(folder.path, day + 1));
+  const { data, text } = await check('sealed', folder.path, { maxCount: 5 });
+  expect(data.wouldDelete).toMatchObject({ count: 35, kept: 5, oldestKept: keys[35] });
+  expect(text).toMatch(
+    /would delete 35 backup.*:\n( {2}\S+: .*\n){3} {2}and 29 between them\n( {2}\S+: .*\n){3}\n/,
+  );
+  expect((await check('sealed', folder.path)).data).toMatchObject({
+    inventory: { count: 40 },
+    wouldDelete: undefined,
+  });
+});
+
+test('two seal keys in the latest backup are a warning, and a bucket without a usable one fails', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'check-'));
+  const latest = async (more: Settings = {}): Promise<unknown> =>
+    (await check('sealed', folder.path, more)).data.findings?.filter((finding) => finding.check === 'latest');
+  expect(await latest()).toEqual([]);
+  const key = addBackup(folder.path, 1, {
+    seal: { type: 'transit', keyId: 'v2', rootKeyId: 'v1' },
+  });
+  expect(await latest()).toMatchObject([
+    { optional: true, says: expect.stringContaining('min_decryption_version') },
+  ]);
+  writeFileSync(join(folder.path, key), 'cut');
+  expect(await latest()).toMatchObject([{ ok: false, optional: false, code: 'backup-unusable' }]);
+  expect(await latest({ jobName: 'bao-inventory' })).toMatchObject([{ ok: false, optional: true }]);
 });

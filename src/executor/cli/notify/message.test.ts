@@ -95,6 +95,35 @@ describe('the request', () => {
   });
 
   test.each([
+    ['https://uptime.example.com/api/v1/heartbeat/abc', 'https://uptime.example.com/api/v1/heartbeat/abc'],
+    ['https://checks.example.com/ping/key/bao?create=1/fail', undefined],
+    ['https://checks.example.com/ping/key/bao?a=b', 'https://checks.example.com/ping/key/bao?create=1'],
+  ])('is refused for %s, where success goes to %s', (url, successUrl) => {
+    expect(() => requestFor(url, failure, successUrl)).toThrow('would record the failure as a success');
+  });
+
+  test.each<[string, unknown]>([
+    [
+      'https://discord.com/api/webhooks/1/token',
+      { content: `\`\`\`\n${failure.text}\n\`\`\``, allowed_mentions: { parse: [] } },
+    ],
+    [
+      'https://chat.googleapis.com/v1/spaces/A/messages?key=k',
+      { text: expect.stringContaining('‹!channel›') },
+    ],
+    ['https://gotify.example.com/message?token=t', expect.objectContaining({ message: failure.text })],
+    [
+      'https://prod-1.westus.logic.azure.com/workflows/a/triggers/manual/paths/invoke?sig=s',
+      expect.objectContaining({
+        status: 'failure',
+        attachments: [expect.objectContaining({ contentType: 'application/vnd.microsoft.card.adaptive' })],
+      }),
+    ],
+  ])('for %s has the body that it takes', (url, body) => {
+    expect(JSON.parse(requestFor(url, failure, url).body ?? '')).toEqual(body);
+  });
+
+  test.each([
     `https://hc-ping.com/${UUID}`,
     'https://hc-ping.com/key/slug',
     `https://checks.example.com/ping/${UUID}`,

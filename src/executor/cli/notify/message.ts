@@ -22,7 +22,7 @@ export interface Message {
   readonly command: string;
   readonly namespace: string;
   readonly cluster: string | undefined;
-  /** The failure code, `retention-held`, `predecessor-backups` or `secret-not-read`. */
+  /** The failure code, `retention-held`, `predecessor-backups`, `secret-not-read` or `test`. */
   readonly code: string | undefined;
   /** The backup that was made or rehearsed. */
   readonly key: string | undefined;
@@ -54,15 +54,31 @@ export function wasCancelled(run: NotifiedRun): boolean {
 /** The message about a run. */
 export function describeRun(run: NotifiedRun): Message {
   const { report, settings } = run;
-  const { namespace = 'default', cluster } = settings;
   const { command, backup, rehearsal } = report;
   const problem = problemOf(run);
+  const outcome = { code: problem?.code, text: problem?.text ?? describeSuccess(report) };
+  return { ...messageOf(command, settings, outcome), key: (backup ?? rehearsal)?.key };
+}
+
+/** The message with which a person tests a URL for failures. */
+export function testFailure(command: string, settings: Settings): Message {
+  return messageOf(command, settings, {
+    code: 'test',
+    text: 'would be reported here if it failed: this is only a test',
+  });
+}
+
+/** @param outcome without a code, it is a success */
+function messageOf(
+  command: string,
+  { namespace = 'default', cluster }: Settings,
+  { code, text }: { readonly code: string | undefined; readonly text: string },
+): Message {
   const subject = `OpenBao ${command}${cluster === undefined ? '' : ` of ${namespace}/${cluster}`}`;
-  const text = `${subject} ${problem?.text ?? describeSuccess(report)}`;
   return {
-    text: text.slice(0, MAX_TEXT).toWellFormed(),
-    status: problem === undefined ? 'success' : 'failure',
-    ...{ command, namespace, cluster, code: problem?.code, key: (backup ?? rehearsal)?.key },
+    text: `${subject} ${text}`.slice(0, MAX_TEXT).toWellFormed(),
+    status: code === undefined ? 'success' : 'failure',
+    ...{ command, namespace, cluster, code, key: undefined },
   };
 }
 

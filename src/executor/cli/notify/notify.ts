@@ -1,12 +1,17 @@
-import { CRON_JOB_VARIABLE, NOTIFY_VARIABLES, type NotifyingCommand } from '../../../api/notify.ts';
-import { asFailure } from '../../../base/failure.ts';
-import { describeRun, isScheduled, wasCancelled, type NotifiedRun } from './message.ts';
-import { requestFor } from './request.ts';
-import { send, TIMING } from './send.ts';
+import {
+  CRON_JOB_VARIABLE,
+  NOTIFY_VARIABLES,
+  type NotifyingCommand,
+  type RunStatus,
+} from '../../../api/notify.ts';
+import { asFailure, Failure } from '../../../base/failure.ts';
+import { describeRun, isScheduled, wasCancelled, type Message, type NotifiedRun } from './message.ts';
+import { isAmbiguous, parseUrl, requestFor } from './request.ts';
+import { send, TIMING, type Timing } from './send.ts';
 
 /**
  * Reports a run to its URL for success or failure. It never throws, and never logs a URL.
- * @returns a line for the log, if there is something to know
+ * @returns lines for the log, if there is something to know
  */
 export async function notify(
   command: NotifyingCommand,
@@ -14,28 +19,84 @@ export async function notify(
   timing = TIMING,
 ): Promise<string | undefined> {
   const { env } = run;
-  const variables = NOTIFY_VARIABLES[command];
-  const urls = { success: urlIn(env, variables.success), failure: urlIn(env, variables.failure) };
+  const urls = urlsOf(command, env);
   if (!urls.success && !urls.failure) return withoutUrls(env);
+  if (wasCancelled(run)) return undefined;
   const message = describeRun(run);
+  // A good run is the time to learn that a bad one would reach nobody.
+  const problem = message.status === 'success' ? urlFailure(command, 'failure', env)?.failure : undefined;
+  const lines = [
+    await report(command, run, message, timing),
+    problem && `warning: ${problem.message}. ${problem.hint ?? ''}`.trim(),
+  ];
+  return lines.filter(Boolean).join('\n') || undefined;
+}
+
+async function report(
+  command: NotifyingCommand,
+  run: NotifiedRun,
+  message: Message,
+  timing: Timing,
+): Promise<string | undefined> {
   const { status } = message;
-  const url = urls[status];
-  if (!url || wasCancelled(run)) return undefined;
+  const variable = NOTIFY_VARIABLES[command][status];
+  if (!urlsOf(command, run.env)[status]) return undefined;
   // A manual run must not hide that the schedule has stopped.
   if (status === 'success' && !isScheduled(run))
-    return `${variables.success} was not called: only scheduled runs report success`;
+    return `${variable} was not called: only scheduled runs report success`;
   try {
-    await send(requestFor(url, message, urls.success), env, timing);
-    return `reported the ${status} to ${variables[status]}`;
+    await deliver(command, message, run.env, timing);
+    const doubt = urlFailure(command, status, run.env)?.failure;
+    return doubt === undefined
+      ? `reported the ${status} to ${variable}`
+      : `warning: the failure was sent, but ${doubt.message}`;
   } catch (error) {
     const { message: cause, hint = '' } = asFailure(error);
-    return `warning: the ${status} was not reported to ${variables[status]}: ${cause}. ${hint}`.trim();
+    return `warning: the ${status} was not reported to ${variable}: ${cause}. ${hint}`.trim();
   }
 }
 
-/** A Secret made from a file ends with a line break. */
-function urlIn(env: NodeJS.ProcessEnv, variable: string): string | undefined {
-  return env[variable]?.trim();
+/**
+ * Sends a message to the URL for its status.
+ * @throws {Failure} without the URL
+ */
+export async function deliver(
+  command: NotifyingCommand,
+  message: Message,
+  env: NodeJS.ProcessEnv,
+  timing = TIMING,
+): Promise<void> {
+  const urls = urlsOf(command, env);
+  await send(requestFor(urls[message.status], message, urls.success), env, timing);
+}
+
+/** What is wrong with a URL, as far as that shows without a request. One that is only doubtful is still called. */
+export function urlFailure(
+  command: NotifyingCommand,
+  status: RunStatus,
+  env: NodeJS.ProcessEnv,
+): { readonly failure: Failure; readonly isDoubt: boolean } | undefined {
+  const [urls, variable] = [urlsOf(command, env), NOTIFY_VARIABLES[command][status]];
+  if (urls[status] === '') return undefined;
+  try {
+    const url = parseUrl(urls[status], status, urls.success);
+    if (status === 'success' || !isAmbiguous(url, urls.success)) return undefined;
+  } catch (error) {
+    const { message, hint } = asFailure(error);
+    return {
+      failure: new Failure('config', `${variable} is never called: ${message}`, { hint }),
+      isDoubt: false,
+    };
+  }
+  const message = `${variable} is the URL for success too: a monitor that ignores the body records a failure as a success`;
+  const hint = 'Give another URL. If the receiver reads the field status, add #status to this one.';
+  return { failure: new Failure('config', message, { hint }), isDoubt: true };
+}
+
+/** Empty for one that is not set. A Secret made from a file ends with a line break. */
+export function urlsOf(command: NotifyingCommand, env: NodeJS.ProcessEnv): Record<RunStatus, string> {
+  const { success, failure } = NOTIFY_VARIABLES[command];
+  return { success: env[success]?.trim() ?? '', failure: env[failure]?.trim() ?? '' };
 }
 
 function withoutUrls(env: NodeJS.ProcessEnv): string | undefined {

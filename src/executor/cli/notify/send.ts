@@ -41,8 +41,16 @@ export async function send(request: ReceiverRequest, env: NodeJS.ProcessEnv, tim
   await retry(attempt, { attempts: 3, firstDelay, shouldRetry });
 }
 
-/** The status of the response. */
-function exchange({ url, body }: ReceiverRequest, transport: Transport): Promise<number> {
+/** A response, with the first piece of its body. */
+interface Response {
+  readonly status: number;
+  readonly start: string;
+}
+
+/** Milliseconds to wait for that piece. A response need not end. */
+const BODY_WAIT = 500;
+
+function exchange({ url, body }: ReceiverRequest, transport: Transport): Promise<Response> {
   const options = {
     method: body === undefined ? 'GET' : 'POST',
     agent: transport.agentFor(url),
@@ -50,13 +58,25 @@ function exchange({ url, body }: ReceiverRequest, transport: Transport): Promise
   };
   return new Promise((resolve, reject) => {
     const sent = (url.protocol === 'https:' ? https : http).request(url, options, (response) => {
-      resolve(response.on('error', reject).statusCode ?? 0);
+      const done = (start: unknown = ''): void =>
+        resolve({ status: response.statusCode ?? 0, start: String(start) });
+      response
+        .once('data', done)
+        .once('end', done)
+        .on('error', () => done());
+      setTimeout(done, BODY_WAIT).unref();
     });
     sent.on('error', reject).end(body);
   });
 }
 
-function requireAccepted(status: number): void {
+function requireAccepted({ status, start }: Response): void {
+  // The hosted healthchecks responds so, with status 200.
+  const ignored = /^OK \((not found|rate limited)\)/.exec(start)?.[1];
+  if (ignored !== undefined)
+    throw new Failure('config', `healthchecks has ignored it: ${ignored}`, {
+      hint: 'Check the URL, and that the check exists.',
+    });
   if (status >= 500 || status === 429) throw new Failure('server-failed', `it responded with ${status}`);
   if (status >= 400) throw new Failure('config', `it responded with ${status}`, { hint: 'Check the URL.' });
   if (status >= 300)

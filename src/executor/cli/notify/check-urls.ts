@@ -1,0 +1,42 @@
+import { NOTIFY_VARIABLES, type NotifyingCommand } from '../../../api/notify.ts';
+import { asFailure, Failure } from '../../../base/failure.ts';
+import { findingOf, runCheck, type Finding } from '../../operations/finding.ts';
+import { testFailure, type NotifiedRun } from './message.ts';
+import { deliver, urlFailure, urlsOf } from './notify.ts';
+
+const COMMANDS = Object.keys(NOTIFY_VARIABLES) as NotifyingCommand[];
+const TEST = { side: 'notification', check: 'test', optional: false } as const;
+
+/**
+ * The findings of `check` about the URLs of all commands.
+ * @param sendsTest whether each URL for failures gets a made-up one
+ */
+export async function checkUrls(
+  { settings, env }: Pick<NotifiedRun, 'settings' | 'env'>,
+  sendsTest: boolean,
+): Promise<Finding[]> {
+  const findings = COMMANDS.flatMap((command) =>
+    (['success', 'failure'] as const).flatMap((status) => {
+      const { failure, isDoubt = false } = urlFailure(command, status, env) ?? {};
+      return findingOf({ side: 'notification', check: 'url', optional: isDoubt }, failure);
+    }),
+  );
+  if (!sendsTest) return findings;
+  const tested = COMMANDS.filter((command) => urlsOf(command, env).failure !== '');
+  if (tested.length === 0) {
+    const hint = 'Set BACKUP_FAILURE_URL (failureUrl in spec.backup.notifySecretRef).';
+    findings.push(...findingOf(TEST, new Failure('config', 'no URL for failures is set', { hint })));
+  }
+  for (const command of tested) {
+    const variable = NOTIFY_VARIABLES[command].failure;
+    const test = async (): Promise<string> => {
+      await deliver(command, testFailure(command, settings), env).catch((error: unknown) => {
+        const { message, hint } = asFailure(error);
+        throw new Failure('config', `${variable} did not take it: ${message}`, { hint });
+      });
+      return `${variable} has taken a test failure: see that it has reached a person`;
+    };
+    findings.push(await runCheck(TEST, test));
+  }
+  return findings;
+}
