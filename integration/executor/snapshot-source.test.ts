@@ -73,3 +73,36 @@ test('a standby that sends an old snapshot leaves no backup, and the leader is a
   expect(await harness.objects()).toHaveLength(2);
   expect(await restored(harness)).toBe('not in the old snapshot');
 });
+
+test('with the quorum lost, a backup by hand saves the survivor and deletes nothing, and a scheduled one fails', async () => {
+  await using lost = await OpenBaoServer.start({ nodes: 3 });
+  const harness = await ExecutorHarness.on(lost, minio());
+  const token = await lost.adminToken();
+  expect(await harness.run(['backup'])).toMatchObject({ exitCode: 0 });
+  await lost.setSecret('greeting', 'written last');
+  const { body } = await lost.request('GET', SNAPSHOT);
+  const leader = await lost.leader();
+  const [survivor, other] = lost.nodes.filter((node) => node !== leader);
+  await Promise.all([leader.stop(), other?.stop()]);
+  await using proxy = await FaultProxy.start(survivor?.address ?? '');
+  const { status } = await send(`${survivor?.address}/v1/${SNAPSHOT}`, {
+    headers: { 'x-vault-token': token },
+  });
+  // Up to 2.4 a standby gives no snapshot, to bao neither. The proxy then responds as later ones do.
+  if (status !== 200) {
+    const response = { status: 200, body, headers: { 'content-type': 'application/gzip' } };
+    proxy.inject({ when: ({ path }) => path === `/v1/${SNAPSHOT}`, respondWith: response });
+  }
+  const run = (...flags: string[]) =>
+    harness.run(['backup', '--max-count=1', ...flags], { token, addresses: [proxy.address] });
+  const [manual, scheduled] = await Promise.all([run(), run('--kind=scheduled')]);
+  expect(scheduled).toMatchObject({ exitCode: 12 });
+  expect(manual).toMatchObject({
+    exitCode: 0,
+    report: {
+      withoutLeader: true,
+      inventory: { count: 2 },
+      notes: [expect.stringContaining('may lack the last writes')],
+    },
+  });
+});

@@ -174,6 +174,34 @@ test.concurrent(
   },
 );
 
+test('a file with bytes appended, or packed again, is taken as the server takes it, with a warning', async () => {
+  await shell(
+    'bao',
+    `cp bao.snap appended.snap; echo 'pod "x" deleted' >> appended.snap
+     mkdir unpacked; tar -xzf bao.snap -C unpacked; cd unpacked
+     tar --format=posix -cf ../packed.tar *; gzip ../packed.tar; cat ../packed.tar.gz /dev/zero | head -c 200000 > ../packed.snap
+     tar -czf ../dotted.snap .`,
+  );
+  const env = { PATH, ...PREVIOUS_KEY, BAO_ADDR: addressOf('bao'), BAO_TOKEN: tokens.bao };
+  const run = (...args: string[]) => debian().execute(args, env, { cwd: at() });
+  const passes = { exitCode: 0, output: expect.stringContaining('a server takes it') };
+  for (const file of ['appended.snap', 'packed.snap']) {
+    expect(await run('verify', file)).toMatchObject(passes);
+    expect(await run('recover', 'secret/canary', `--backup=${file}`, '--seal-file=etc bao')).toMatchObject(
+      passes,
+    );
+    await shell('bao', 'bao write secret/canary value=changed');
+    expect(await run('restore', file)).toMatchObject(passes);
+    expect(await shell('bao', 'bao read -field=value secret/canary')).toBe('sings');
+  }
+
+  await expect(shell('bao', 'bao operator raft snapshot restore dotted.snap')).rejects.toThrow();
+  const { exitCode, output } = await run('verify', 'dotted.snap');
+  expect(exitCode).toBe(17);
+  await shell('bao', `mkdir mend; cd mend; tar -xzf ../dotted.snap; ${/COPYFILE.*/.exec(output)?.[0]}`);
+  expect(await run('verify', 'mend/NEW')).toMatchObject({ exitCode: 0 });
+});
+
 test("restore takes a file without a bucket, but not Vault's for an OpenBao", async () => {
   const restore = (file: string) =>
     debian().execute(['restore', file], { BAO_ADDR: addressOf('bao'), BAO_TOKEN: tokens.bao }, { cwd: at() });

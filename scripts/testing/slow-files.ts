@@ -49,6 +49,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/executor/kills.test.ts': 4,
   'integration/executor/snapshot-source.test.ts': 4,
   'integration/executor/wrong-server.test.ts': 3,
+  'integration/executor/transit-seal.test.ts': 3,
   'integration/executor/store-faults.test.ts': 2,
   'integration/sandbox/own-files.test.ts': 1,
   'integration/sandbox/fit.test.ts': 3,

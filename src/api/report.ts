@@ -211,6 +211,8 @@ const resultSchema = z.looseObject({
   asOf: z.string().optional().catch(undefined),
   /** The backup that was made. */
   backup: madeSchema.optional().catch(undefined),
+  /** For `backup`: set if it is of a standby, and no leader has confirmed that it has the latest data. */
+  withoutLeader: z.boolean().optional().catch(undefined),
   /** The server that `check` found: the leader, or else the first that responded. */
   server: serverSchema.optional().catch(undefined),
   /** What the bucket has of the cluster. */

@@ -25,3 +25,6 @@ export function caughtUpWith(leader: Leadership): Role {
       leadership.appliedIndex >= leader.appliedIndex,
   };
 }
+
+/** A standby, whether or not it has a leader. */
+export const SURVIVOR: Role = { name: 'standby', fits: ({ isSelf }) => !isSelf };

@@ -1,6 +1,6 @@
 import { Failure, messageOf } from '../base/failure.ts';
 import { formatBytes } from '../base/units.ts';
-import { SnapshotWatchdog } from './snapshot-watchdog.ts';
+import { SnapshotWatchdog, type Watched } from './snapshot-watchdog.ts';
 import { shortText } from './short-text.ts';
 import { connectForSnapshot } from './leader.ts';
 import type { SnapshotLimits } from './limits.ts';
@@ -31,8 +31,8 @@ export interface SnapshotStream {
 export interface StandbyOptions {
   /** What it has to be when it begins. */
   readonly role: Role;
-  /** The active server. When it goes, the reader does too: the standby may be the one that is elected. */
-  readonly leader: OpenBaoNode;
+  /** The active server. When it goes, the reader does too: the standby may be the one that is elected. Absent if there is none. */
+  readonly leader?: OpenBaoNode;
 }
 
 /** How a snapshot is read. */
@@ -55,9 +55,7 @@ export async function readSnapshot(
   { standby, lastDelivery, ...limits }: ReadOptions,
   signal: AbortSignal,
 ): Promise<SnapshotStream> {
-  const leader = { server: standby?.leader ?? server, role: LEADER };
-  const watched = standby ? [{ server, role: STANDBY }, leader] : [leader];
-  const watchdog = new SnapshotWatchdog(server.address, watched, limits, lastDelivery);
+  const watchdog = new SnapshotWatchdog(server.address, watchedFor(server, standby), limits, lastDelivery);
   const stop = AbortSignal.any([signal, watchdog.broken]);
   let connection: SnapshotConnection | undefined;
   try {
@@ -77,6 +75,15 @@ export async function readSnapshot(
     stop.throwIfAborted(); // A broken connection is only the consequence of that.
     throw server.connectionFailure(error);
   }
+}
+
+function watchedFor(server: OpenBaoNode, standby: StandbyOptions | undefined): Watched[] {
+  if (standby === undefined) return [{ server, role: LEADER }];
+  if (standby.leader === undefined) return [{ server, role: standby.role }];
+  return [
+    { server, role: STANDBY },
+    { server: standby.leader, role: LEADER },
+  ];
 }
 
 /** Refuses a response that cannot be a snapshot, quoting its text. */

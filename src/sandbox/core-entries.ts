@@ -40,13 +40,16 @@ export async function readBeginning(
   const picker = new EntryPicker(keys);
   const state = stateListener((bytes) => picker.write(bytes));
   let stateBytes = 0;
-  const verifier = new ArchiveVerifier({
-    ...state,
-    begin: (name, bytes) => {
-      if (name === 'state.bin') stateBytes = bytes;
-      state.begin(name, bytes);
+  const verifier = new ArchiveVerifier(
+    {
+      ...state,
+      begin: (name, bytes) => {
+        if (name === 'state.bin') stateBytes = bytes;
+        state.begin(name, bytes);
+      },
     },
-  });
+    { isSavedFile: true },
+  );
   try {
     for await (const chunk of chunks) {
       await verifier.write(chunk);

@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import type { VerifiedArchive } from '../snapshot/archive.ts';
 import { StateReader } from '../snapshot/state.ts';
@@ -39,6 +38,8 @@ export async function* rewriteBackup(
     else onVerified(piece.verified, rewriter.setup);
     yield* rewriter.take();
   }
+  // Last, since a file that was packed again may have them first.
+  yield* tarFile('SHA256SUMS', rewriter.sums);
   yield Buffer.alloc(2 * TAR_BLOCK);
 }
 
@@ -95,6 +96,10 @@ class Rewriter {
     return { coreEntries: Buffer.concat(this.#core.found), plugins: [...this.#plugins] };
   }
 
+  get sums(): Buffer {
+    return sumsFile(this.#sums);
+  }
+
   /** What was written since the last call. */
   take(): Buffer[] {
     const written = this.#written;
@@ -103,11 +108,6 @@ class Rewriter {
   }
 
   begin(name: string, bytes: number): void {
-    if (name === 'SHA256SUMS' && this.#sums.size < 2)
-      throw new Failure(
-        'snapshot-unproven',
-        'the snapshot has its checksums before its files, unlike those of OpenBao',
-      );
     this.#name = name;
     this.#left = bytes;
     this.#small = Buffer.alloc(0);
@@ -120,7 +120,7 @@ class Rewriter {
     this.#left -= bytes.length;
     if (this.#name === 'state.bin') this.#addState(bytes);
     else this.#small = Buffer.concat([this.#small, bytes]);
-    if (this.#left === 0 && this.#name !== 'state.bin')
+    if (this.#left === 0 && !['state.bin', 'SHA256SUMS'].includes(this.#name))
       this.#written.push(...tarFile(this.#name, this.#smallContent()));
   }
 
@@ -135,7 +135,6 @@ class Rewriter {
   }
 
   #smallContent(): Buffer {
-    if (this.#name === 'SHA256SUMS') return sumsFile(this.#sums);
     if (this.#name !== 'meta.json') return this.#small;
     const meta = parseJson(this.#small.toString()) as { readonly Size: number };
     const content = Buffer.from(JSON.stringify({ ...meta, Size: meta.Size + this.#added.length }));

@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream';
 import { ArchiveVerifier, type VerifiedArchive } from '../snapshot/archive.ts';
+import type { TarListener } from '../snapshot/tar.ts';
 
 /** The start of a file, its next bytes, or the end of a backup that is valid. */
 export type BackupPiece =
@@ -30,12 +31,14 @@ async function* piecesOf(
   chunks: AsyncIterable<Buffer> | Promise<AsyncIterable<Buffer>>,
 ): AsyncGenerator<BackupPiece> {
   const pieces: BackupPiece[] = [];
-  const verifier = new ArchiveVerifier({
+  const listener: TarListener = {
     begin: (name, size) => pieces.push({ name, size }),
     // The verifier reuses its buffer.
     data: (bytes) => pieces.push({ bytes: Buffer.from(bytes) }),
     end: () => undefined,
-  });
+  };
+  // A backup with a manifest is compared with that afterwards, to the byte.
+  const verifier = new ArchiveVerifier(listener, { isSavedFile: true });
   try {
     for await (const chunk of await chunks) {
       await verifier.write(chunk);

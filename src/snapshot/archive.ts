@@ -14,6 +14,19 @@ export interface VerifiedArchive extends VerifiedContents {
   readonly bytes: number;
   /** SHA-256 of the whole object, in hex. */
   readonly sha256: string;
+  /** Of a saved file: what a fresh snapshot would be refused for, and a server takes. Each follows the words "the snapshot". */
+  readonly tolerated?: readonly string[];
+}
+
+/** How strictly a snapshot is verified. Its checksums always count. */
+export interface Strictness {
+  /** Also take bytes after its end, and what `tar` and `gzip` add when they pack its files again. */
+  readonly isSavedFile?: boolean | undefined;
+}
+
+/** The warning for a saved file that is not as OpenBao wrote it. */
+export function toleratedWarning({ tolerated }: VerifiedArchive): string | undefined {
+  return tolerated && `the snapshot ${tolerated.join(' and ')}. Its checksums match, and a server takes it`;
 }
 
 /**
@@ -26,13 +39,18 @@ export class ArchiveVerifier {
   readonly #hash = createHash('sha256');
   readonly #contents = new ContentsVerifier();
   readonly #gzip: GzipReader;
+  readonly #tolerated = new Set<string>();
   #bytes = 0;
   #failure: Failure | undefined;
 
   /** @param listener gets the files as well, each piece after it was verified as far as that can be done by then */
-  constructor(listener?: TarListener) {
-    const tar = new TarReader(listener === undefined ? this.#contents : both(this.#contents, listener));
-    this.#gzip = new GzipReader((bytes) => tar.write(bytes), { inPlace: listener === undefined });
+  constructor(listener?: TarListener, { isSavedFile }: Strictness = {}) {
+    const tolerate = isSavedFile ? (description: string) => void this.#tolerated.add(description) : undefined;
+    const tar = new TarReader(
+      listener === undefined ? this.#contents : both(this.#contents, listener),
+      tolerate,
+    );
+    this.#gzip = new GzipReader((bytes) => tar.write(bytes), { inPlace: listener === undefined, tolerate });
   }
 
   /** Takes the next bytes; resolves when the chunk may be reused and the next one can follow. */
@@ -54,7 +72,8 @@ export class ArchiveVerifier {
       if (!isWhole)
         throw invalidSnapshot(`is cut off after ${this.#bytes} bytes, ${position}`, TRUNCATED_HINT);
       if (!proven) throw invalidSnapshot(`contains an archive that ends ${position}`);
-      return { bytes: this.#bytes, sha256: this.#hash.digest('hex'), ...proven };
+      const tolerated = this.#tolerated.size > 0 && { tolerated: [...this.#tolerated] };
+      return { bytes: this.#bytes, sha256: this.#hash.digest('hex'), ...proven, ...tolerated };
     });
   }
 

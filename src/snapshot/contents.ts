@@ -4,7 +4,7 @@ import { parseJson } from '../base/json.ts';
 import { sealKeyId } from './seal.ts';
 import { StateReader, type StateSummary } from './state.ts';
 import type { TarListener } from './tar.ts';
-import { invalidSnapshot } from './invalid-snapshot.ts';
+import { invalidSnapshot, PACK_AGAIN } from './invalid-snapshot.ts';
 
 const FILES = ['meta.json', 'state.bin', 'SHA256SUMS', 'SHA256SUMS.sealed'] as const;
 /** The server accepts fewer bytes than this for every file except `state.bin`. */
@@ -107,7 +107,7 @@ export class ContentsVerifier implements TarListener {
   /** Refuses at once what a restore would refuse, so that nothing large is kept in memory. */
   begin(name: string, bytes: number): void {
     if (!FILES.some((known) => known === name))
-      throw invalidSnapshot(`contains ${JSON.stringify(name)}, which OpenBao would refuse`);
+      throw invalidSnapshot(`contains ${JSON.stringify(name)}, which OpenBao would refuse`, PACK_AGAIN);
     if (this.#files.has(name)) throw invalidSnapshot(`contains ${name} twice`);
     if (name !== 'state.bin' && bytes >= SMALL_FILE_BYTES) {
       throw invalidSnapshot(`has a ${name} of ${bytes} bytes; OpenBao accepts less than ${SMALL_FILE_BYTES}`);

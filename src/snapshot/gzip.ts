@@ -1,12 +1,9 @@
 import { crc32 } from 'node:zlib';
-import type { Failure } from '../base/failure.ts';
+import { GZIP_SIGNATURE, gzipHeaderLength } from './gzip-header.ts';
 import { Inflater } from './inflater.ts';
-import { invalidSnapshot } from './invalid-snapshot.ts';
+import { invalidSnapshot, PACK_AGAIN, type Tolerate } from './invalid-snapshot.ts';
 import { StoredBlocks } from './stored-blocks.ts';
 
-/** The signature, the method "deflate", and no flags: OpenBao writes no optional fields. */
-const SIGNATURE = Buffer.from([0x1f, 0x8b, 8, 0]);
-const HEADER_BYTES = 10;
 /** CRC-32 and length of the unpacked bytes. */
 const TRAILER_BYTES = 8;
 
@@ -16,7 +13,9 @@ export class GzipReader {
   readonly #stored = new StoredBlocks((bytes) => this.#emit(bytes));
   /** Undefined as long as the blocks are read in place. */
   #inflater: Inflater | undefined;
-  #header = Buffer.alloc(0);
+  readonly #tolerate: Tolerate | undefined;
+  /** Its bytes so far; undefined once it is complete. */
+  #header: Buffer | undefined = Buffer.alloc(0);
   #trailer: Buffer | undefined;
   #crc = 0;
   #length = 0;
@@ -25,7 +24,11 @@ export class GzipReader {
    * @param sink gets the unpacked bytes, which are valid only until it returns
    * @param options `inPlace`: the sink changes no bytes, so it may get those of the input, which is faster
    */
-  constructor(sink: (bytes: Buffer) => void, { inPlace }: { readonly inPlace: boolean }) {
+  constructor(
+    sink: (bytes: Buffer) => void,
+    { inPlace, tolerate }: { readonly inPlace: boolean; readonly tolerate?: Tolerate | undefined },
+  ) {
+    this.#tolerate = tolerate;
     this.#sink = sink;
     if (!inPlace) this.#inflater = new Inflater((bytes) => this.#emit(bytes));
   }
@@ -61,12 +64,12 @@ export class GzipReader {
 
   /** Returns how many of the bytes belong to the header. */
   #takeHeader(bytes: Buffer): number {
-    const taken = Math.min(bytes.length, HEADER_BYTES - this.#header.length);
-    if (taken === 0) return 0;
-    this.#header = Buffer.concat([this.#header, bytes.subarray(0, taken)]);
-    const known = SIGNATURE.subarray(0, this.#header.length);
-    if (!this.#header.subarray(0, known.length).equals(known)) throw notGzip(bytes);
-    return taken;
+    if (this.#header === undefined) return 0;
+    const before = this.#header.length;
+    const header = Buffer.concat([this.#header, bytes]);
+    const length = gzipHeaderLength(header, this.#tolerate !== undefined);
+    this.#header = length === undefined ? header : undefined;
+    return (length ?? header.length) - before;
   }
 
   /** Returns the bytes that follow the stored blocks. */
@@ -84,13 +87,18 @@ export class GzipReader {
   }
 
   #takeTrailer(before: Buffer, bytes: Buffer): void {
-    this.#trailer = Buffer.concat([before, bytes]);
-    if (this.#trailer.length > TRAILER_BYTES) {
+    this.#trailer = Buffer.concat([before, bytes]).subarray(0, TRAILER_BYTES + GZIP_SIGNATURE.length);
+    const extra = this.#trailer.subarray(TRAILER_BYTES);
+    if (extra.length === 0) return;
+    const description = 'has extra bytes after its end';
+    // Of two snapshots in one file, a server would take the first, which may not be the one that is meant.
+    if (this.#tolerate === undefined || extra.equals(GZIP_SIGNATURE)) {
       throw invalidSnapshot(
-        'has extra bytes after its end',
-        'Something was appended to it, or two files were joined.',
+        description,
+        `Something was appended to it, or two files were joined. ${PACK_AGAIN}`,
       );
     }
+    this.#tolerate(description);
   }
 
   #emit(bytes: Buffer): void {
@@ -98,17 +106,4 @@ export class GzipReader {
     this.#length += bytes.length;
     this.#sink(bytes);
   }
-}
-
-function notGzip(bytes: Buffer): Failure {
-  if (bytes.indexOf(SIGNATURE.subarray(0, 2)) === 0) {
-    const hint = 'gunzip -c OLD | gzip > NEW gives it a plain header.';
-    return invalidSnapshot('was recompressed in a way that OpenBao does not use', hint);
-  }
-  const text = bytes.toString('latin1', 0, 60).replace(/\s+/g, ' ').trim();
-  if (!/^[\x20-\x7e]+$/.test(text)) {
-    return invalidSnapshot(`is not gzip data: it begins with the bytes ${bytes.toString('hex', 0, 4)}`);
-  }
-  const hint = 'The response came from another service, such as a proxy or a login page. Check the address.';
-  return invalidSnapshot(`is not gzip data: it begins with "${text}"`, hint);
 }

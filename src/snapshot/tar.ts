@@ -1,9 +1,13 @@
 import type { Failure } from '../base/failure.ts';
-import { invalidSnapshot } from './invalid-snapshot.ts';
+import { invalidSnapshot, PACK_AGAIN, type Tolerate } from './invalid-snapshot.ts';
 
 const BLOCK_BYTES = 512;
 /** OpenBao needs 40 bytes for a size beyond 8 GiB, and writes nothing else there. */
 const MAX_EXTENDED_BYTES = 4_096;
+
+/** PAX records that change neither the name nor the content of a file. */
+const HARMLESS_RECORDS = /^(\d+ ([amc]time|[ug](id|name)|(SCHILY|LIBARCHIVE)\.[^=\n]+)=[^\n]*\n)+$/;
+const REPACKED = 'was packed again';
 
 /** Receives what an archive contains, in its order. An error that it throws stops the reader. */
 export interface TarListener {
@@ -21,6 +25,7 @@ type Step = (bytes: Buffer) => number;
 /** Reads the few kinds of tar header that OpenBao writes, from pieces of any size, and refuses all others. */
 export class TarReader {
   readonly #listener: TarListener;
+  readonly #tolerate: Tolerate | undefined;
   #step: Step = (bytes) => this.#header(bytes);
   #kept = Buffer.alloc(0);
   #left = 0;
@@ -28,7 +33,8 @@ export class TarReader {
   #extendedSize: number | undefined;
   #emptyBlocks = 0;
 
-  constructor(listener: TarListener) {
+  constructor(listener: TarListener, tolerate?: Tolerate) {
+    this.#tolerate = tolerate;
     this.#listener = listener;
   }
 
@@ -56,8 +62,16 @@ export class TarReader {
     if (this.#extendedSize !== undefined) throw invalidHeader();
     this.#emptyBlocks += 1;
     if (this.#emptyBlocks < 2) return;
-    this.#step = refuseMore;
+    this.#step = (next) => this.#afterEnd(next);
     this.#listener.end();
+  }
+
+  /** `tar` fills its archives with zeros to a multiple of 10 KiB. */
+  #afterEnd(bytes: Buffer): number {
+    if (this.#tolerate === undefined || !isEmpty(bytes))
+      throw invalidSnapshot('has extra data after the end of its archive', PACK_AGAIN);
+    this.#tolerate(REPACKED);
+    return bytes.length;
   }
 
   #file(block: Buffer): void {
@@ -73,7 +87,7 @@ export class TarReader {
       return;
     }
     if (!isRegularFile(type, name))
-      throw invalidSnapshot(`contains ${JSON.stringify(name)}, which is not a regular file`);
+      throw invalidSnapshot(`contains ${JSON.stringify(name)}, which is not a regular file`, PACK_AGAIN);
     this.#extendedSize = undefined;
     this.#listener.begin(name, size);
     if (size > 0) this.#step = (next) => this.#data(next);
@@ -83,10 +97,11 @@ export class TarReader {
   #extended(bytes: Buffer): number {
     const used = this.#left + this.#padding;
     if (bytes.length < used) return 0;
-    const [, length, size] = /^(\d+) size=(\d+)\n$/.exec(bytes.toString('latin1', 0, this.#left)) ?? [];
-    if (Number(length) !== this.#left)
-      throw invalidSnapshot('contains an extended tar header that OpenBao does not write');
-    this.#extendedSize = Number(size);
+    const records = bytes.toString('latin1', 0, this.#left);
+    const [, length, size] = /^(\d+) size=(\d+)\n$/.exec(records) ?? [];
+    if (Number(length) === this.#left) this.#extendedSize = Number(size);
+    else if (this.#tolerate !== undefined && HARMLESS_RECORDS.test(records)) this.#tolerate(REPACKED);
+    else throw invalidSnapshot('contains an extended tar header that OpenBao does not write', PACK_AGAIN);
     this.#step = (next) => this.#header(next);
     return used;
   }
@@ -101,10 +116,6 @@ export class TarReader {
     if (this.#padding === 0) this.#step = (next) => this.#header(next);
     return part.length + padding;
   }
-}
-
-function refuseMore(): never {
-  throw invalidSnapshot('has extra data after the end of its archive');
 }
 
 function invalidHeader(): Failure {

@@ -1,5 +1,5 @@
 import { borrow } from '../base/borrow.ts';
-import { ArchiveVerifier, type VerifiedArchive } from './archive.ts';
+import { ArchiveVerifier, type Strictness, type VerifiedArchive } from './archive.ts';
 
 /** Receives a stream. A chunk is valid only until `write` resolves. */
 export interface ChunkSink {
@@ -15,8 +15,9 @@ export async function verifyStream(
   chunks: AsyncIterable<Buffer>,
   progress?: (bytes: number) => void,
   sink?: ChunkSink,
+  strictness?: Strictness,
 ): Promise<VerifiedArchive> {
-  const verifier = new ArchiveVerifier();
+  const verifier = new ArchiveVerifier(undefined, strictness);
   let bytes = 0;
   try {
     for await (const chunk of borrow(chunks)) {

@@ -26,6 +26,8 @@ export interface MaintenanceInput {
   readonly invalidRules?: Failure | undefined;
   /** The backup just made. The others are compared with it. */
   readonly made: BackupManifest;
+  /** Set if no leader has confirmed that it has the latest data. Nothing is deleted then. */
+  readonly withoutLeader?: boolean | undefined;
   /** The class that it was stored in. */
   readonly storageClass?: string | undefined;
   /** Key of a backup that is right although it seems to have lost data. */
@@ -147,8 +149,8 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
 }
 
 /** The backup that is about to be restored may exceed the limits, and an invalid rule may be meant to keep any backup. */
-function mayDelete({ made, invalidRules }: MaintenanceInput): boolean {
-  return made.kind !== 'pre-restore' && invalidRules === undefined;
+function mayDelete({ made, invalidRules, withoutLeader }: MaintenanceInput): boolean {
+  return made.kind !== 'pre-restore' && invalidRules === undefined && withoutLeader !== true;
 }
 
 function failuresOfRules({ made, invalidRules }: MaintenanceInput): Failure[] {

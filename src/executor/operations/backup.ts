@@ -1,10 +1,13 @@
-import { Failure, type FailureCode } from '../../base/failure.ts';
+import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
+import { shellWord } from '../../base/shell.ts';
 import { retry } from '../../base/time.ts';
 import { findLeader } from '../../openbao/leader.ts';
 import { withLogin, type Credentials } from '../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../../openbao/node.ts';
 import type { SnapshotLimits } from '../../openbao/snapshot.ts';
-import { openSnapshot } from '../../openbao/snapshot-source.ts';
+import { openSnapshot, type SnapshotRequest, type SourcedSnapshot } from '../../openbao/snapshot-source.ts';
+import { hasStandbyReads } from '../../openbao/standby-reads.ts';
+import { findSurvivor, openSurvivorSnapshot } from '../../openbao/survivor.ts';
 import { objectKey, type BackupKind } from '../../snapshot/keys.ts';
 import { describeArchive, type BackupManifest } from '../../snapshot/manifest.ts';
 import type { StoredObject } from '../../stores/store.ts';
@@ -21,6 +24,8 @@ export interface BackupInput {
   readonly limits: SnapshotLimits;
   readonly repository: Repository;
   readonly kind: BackupKind;
+  /** Whether a standby may give the snapshot if no leader responds. A schedule must fail then: it would store the same data for ever. */
+  readonly maySaveSurvivor?: boolean;
   /** For the manifest. */
   readonly origin: string | undefined;
   /** Version of this program, for the manifest. */
@@ -39,6 +44,8 @@ export interface BackupResult {
   readonly stored: StoredObject;
   /** Why a later run may fail. */
   readonly warning?: string | undefined;
+  /** Set if no leader has confirmed that it has the latest data. */
+  readonly withoutLeader?: true;
 }
 
 /** Attempts of one run. */
@@ -78,7 +85,35 @@ export function makeBackup(input: BackupInput): Promise<BackupResult> {
       return isTransient;
     },
     signal: input.signal,
-  });
+  }).catch((error: unknown) => saveSurvivor(nextAttempt(), error));
+}
+
+/** After a lost quorum, this gets the last data off the machine before any repair. */
+async function saveSurvivor(input: Attempt, error: unknown): Promise<BackupResult> {
+  const { code, message, hint = '' } = asFailure(error);
+  const survivor = code === 'no-leader' ? await findSurvivor(input.cluster, input.signal) : undefined;
+  if (survivor === undefined) throw error;
+  const { node, state } = survivor;
+  try {
+    const login = input.credentials();
+    if (input.maySaveSurvivor !== true || login.kind !== 'token') throw error;
+    const made = await storeBackup(input, node, ({ lastDelivery }, stop) =>
+      openSurvivorSnapshot(node, login.token, { ...input.limits, lastDelivery }, stop),
+    );
+    const warning = `no leader responds, so this is the data of the standby ${node.address}: it may lack the last writes. Nothing is deleted`;
+    return { ...made, warning, withoutLeader: true };
+  } catch (other) {
+    input.signal.throwIfAborted();
+    if (!hasStandbyReads(state)) throw error;
+    if (other !== error) input.log(`warning: the standby gave no backup: ${asFailure(other).message}`);
+    const save = `bao operator raft snapshot save -address=${shellWord(node.address)} survivor.snap`;
+    throw new Failure(code, message, {
+      cause: error,
+      hint: `${hint} If the quorum is lost, first save what the standby has, with a token from before: ${save}`.trim(),
+    });
+  } finally {
+    node.close();
+  }
 }
 
 /** One attempt of a run. */
@@ -91,7 +126,7 @@ async function tryBackup(input: Attempt): Promise<BackupResult> {
   const leader = await findLeader(input.cluster, { signal: input.signal, mustBeOnly: true });
   try {
     const { result, warning } = await withLogin(leader, input.credentials(), input.signal, (token) =>
-      storeBackup(input, leader, token),
+      storeBackup(input, leader, (known, stop) => openSnapshot({ ...input, ...known, leader, token }, stop)),
     );
     if (warning !== undefined) input.log(`warning: ${warning}`);
     return { ...result, warning };
@@ -100,18 +135,27 @@ async function tryBackup(input: Attempt): Promise<BackupResult> {
   }
 }
 
-async function storeBackup(input: Attempt, leader: OpenBaoNode, token: string): Promise<BackupResult> {
+/** Begins to read a snapshot of the cluster that a server has named. */
+type OpenSnapshot = (
+  known: Pick<SnapshotRequest, 'clusterId' | 'sealType' | 'lastDelivery'>,
+  signal: AbortSignal,
+) => Promise<SourcedSnapshot>;
+
+async function storeBackup(
+  input: Attempt,
+  server: OpenBaoNode,
+  openFrom: OpenSnapshot,
+): Promise<BackupResult> {
   const { repository, kind, origin, progress, signal } = input;
   // One after the other: a second connection costs more than a round trip.
-  const health = await leader.health(signal);
-  const seal = await leader.sealStatus(signal);
+  const health = await server.health(signal);
+  const seal = await server.sealStatus(signal);
   const { clusterId } = health;
-  if (clusterId === undefined) throw new Failure('server-sealed', `${leader.address}: reports no cluster id`);
+  if (clusterId === undefined) throw new Failure('server-sealed', `${server.address}: reports no cluster id`);
   const started = input.now();
   const key = objectKey({ ...repository.location, time: started, kind, clusterId });
   const lastDelivery = (): number => repository.lastDelivery;
-  const open = (stop: AbortSignal) =>
-    openSnapshot({ ...input, leader, clusterId, sealType: seal.type, token, lastDelivery }, stop);
+  const open = (stop: AbortSignal) => openFrom({ clusterId, sealType: seal.type, lastDelivery }, stop);
   const { archive, stored, leaderBlockedMs, source } = await uploadSnapshot({
     open,
     store: repository,

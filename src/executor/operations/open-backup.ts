@@ -1,6 +1,7 @@
 import { NeedsUnsealKeys } from '../../api/unseal-keys.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { openSandbox, type Sandbox, type SandboxInput } from '../../sandbox/sandbox.ts';
+import { toleratedWarning } from '../../snapshot/archive.ts';
 import { requireFacts, type BackupFacts } from '../../snapshot/facts.ts';
 import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
 import type { Candidate } from '../repository/select.ts';
@@ -60,6 +61,12 @@ export function disabledSealAdvice({ seal }: SandboxSettings): string | undefine
   return `keep the disabled ${seal.type} seal, with which a restore needs --force and a migration`;
 }
 
+/** Says if a saved file is not as OpenBao wrote it. */
+export function warnOfForm({ archive }: Sandbox, log: (line: string) => void): void {
+  const warning = toleratedWarning(archive);
+  if (warning !== undefined) log(`warning: ${warning}`);
+}
+
 /** Opens backups for reading. A backup that stays sealed is a `config` failure. */
 export function sandboxOpener(
   reader: SnapshotReader,
@@ -77,6 +84,7 @@ export function sandboxOpener(
     });
     try {
       requireFacts(manifest, sandbox.archive);
+      warnOfForm(sandbox, log);
       if (sandbox.open === undefined) throw sealed(manifest, settings);
       const advice = disabledSealAdvice(used);
       if (advice !== undefined)

@@ -10,6 +10,7 @@ import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 import {
   disabledSealAdvice,
   openWithEitherSeal,
+  warnOfForm,
   withKey,
   type SandboxCandidate,
   type SandboxSettings,
@@ -99,6 +100,7 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
     ({ sandbox } = opened);
     seconds = Math.round(performance.now() - began) / 1_000;
     requireFacts(manifest, sandbox.archive);
+    warnOfForm(sandbox, log);
     requireChecksumKey(sandbox.archive, used);
     if (sandbox.open !== undefined) level = 3;
     const { product, version } = await sandbox.node.health(signal);

@@ -2,6 +2,7 @@ import { pipeline, Readable } from 'node:stream';
 import { constants, createGunzip, gunzipSync } from 'node:zlib';
 import { borrow } from '../../base/borrow.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
+import { GZIP_SIGNATURE } from '../../snapshot/gzip-header.ts';
 import { invalidSnapshot } from '../../snapshot/invalid-snapshot.ts';
 import { verifyStream } from '../../snapshot/verify-stream.ts';
 import type { Repository } from './repository.ts';
@@ -18,9 +19,8 @@ export interface SnapshotReader extends Pick<Repository, 'url' | 'verify'> {
 
 /** Packed bytes that contain the first tar header, even after a long file name in the gzip header. */
 const HEAD_BYTES = 2_048;
-const GZIP_SIGNATURE = Buffer.from([0x1f, 0x8b, 8]);
 
-/** Also reads a snapshot that a script has gzipped again, as if it had not. */
+/** Reads snapshots that others have saved: also one that a script has gzipped again, as if it had not, and what else a server takes. */
 export function unwrapping(source: Pick<SnapshotReader, 'url' | 'read'>): SnapshotReader {
   const read: SnapshotReader['read'] = async (key, signal, options) => {
     const body = await source.read(key, signal);
@@ -31,7 +31,7 @@ export function unwrapping(source: Pick<SnapshotReader, 'url' | 'read'>): Snapsh
     url: source.url,
     read,
     verify: async (key, { progress, signal }) =>
-      verifyStream(await read(key, signal, { borrowed: true }), progress),
+      verifyStream(await read(key, signal, { borrowed: true }), progress, undefined, { isSavedFile: true }),
   };
 }
 

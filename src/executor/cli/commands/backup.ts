@@ -69,6 +69,7 @@ export const backupCommand: Command = {
       limits,
       repository,
       kind,
+      maySaveSurvivor: kind === 'manual' && settings.jobName === undefined,
       origin,
       version,
       now,
@@ -81,6 +82,7 @@ export const backupCommand: Command = {
       policy,
       invalidRules,
       made: made.manifest,
+      withoutLeader: made.withoutLeader,
       storageClass: settings.storageClass,
       accepted,
       addresses: cluster.addresses,
@@ -116,7 +118,7 @@ function limitsOf(settings: Settings): SnapshotLimits {
   };
 }
 
-function dataOf({ manifest, stored }: BackupResult, done: MaintenanceResult): ReportedResult {
+function dataOf({ manifest, stored, withoutLeader }: BackupResult, done: MaintenanceResult): ReportedResult {
   return {
     backup: {
       ...summaryOf(manifest),
@@ -127,6 +129,7 @@ function dataOf({ manifest, stored }: BackupResult, done: MaintenanceResult): Re
       clusterId: manifest.cluster.id,
       openbaoVersion: manifest.openbao.version,
     },
+    withoutLeader,
     held: done.held,
     verdict: done.verdict,
     inventory: done.inventory,

@@ -1,3 +1,4 @@
+import { toleratedWarning } from '../../../snapshot/archive.ts';
 import process from 'node:process';
 import type { Settings } from '../../../api/settings.ts';
 import { Failure } from '../../../base/failure.ts';
@@ -184,7 +185,11 @@ function nextSteps(
 }
 
 function warningsOf(plan: RestorePlan, { cluster }: RestoreInput): string[] {
-  const warnings = [rootKeyWarning(plan.archive), cloneWarning(plan, cluster.addresses)];
+  const warnings = [
+    toleratedWarning(plan.archive),
+    rootKeyWarning(plan.archive),
+    cloneWarning(plan, cluster.addresses),
+  ];
   return warnings.filter((warning) => warning !== undefined).map((warning) => `warning: ${warning}`);
 }
 

@@ -1,3 +1,4 @@
+import { toleratedWarning } from '../../../snapshot/archive.ts';
 import { formatBytes } from '../../../base/units.ts';
 import { requireDescribed } from '../../../snapshot/manifest.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
@@ -51,7 +52,9 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
       : await reader.verify(key, { ...input, progress: (read) => input.progress(read, manifest?.bytes) });
     if (manifest !== undefined) requireDescribed(manifest, archive);
     const { bytes, sha256, raft, sealKeyId } = archive;
-    const warning = rootKeyWarning(archive);
+    const warnings = [toleratedWarning(archive), rootKeyWarning(archive)].filter(
+      (each) => each !== undefined,
+    );
     const rootSealKeyId = rootSealKeyOf(archive);
     const { version, ...side } = await readBackupSide(
       await factsOf(source, backup, input.signal),
@@ -67,11 +70,11 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
     };
     return {
       data: { verified: { key, bytes, sha256, raftIndex: raft.index, sealKeyId, rootSealKeyId, ...made } },
-      brief: warning === undefined ? '' : `note: ${warning}`,
+      brief: warnings.map((warning) => `note: ${warning}`).join('\n'),
       text: [
         `Verified: ${key}`,
         `  ${formatBytes(bytes)}, sha256 ${sha256}, raft index ${raft.index}`,
-        ...(warning === undefined ? [] : [`  note: ${warning}`]),
+        ...warnings.map((warning) => `  note: ${warning}`),
       ].join('\n'),
     };
   });

@@ -84,8 +84,9 @@ function messageOf(
 
 /** Some problems leave the exit code at 0, and still need a person. */
 function problemOf(run: NotifiedRun): Problem | undefined {
-  const { failure, held, backup, inventory } = run.report;
+  const { failure, held, backup, inventory, withoutLeader } = run.report;
   if (failure !== undefined) return { code: failure.code, text: `failed: ${sentence(failure)}` };
+  if (withoutLeader === true) return attention('no-leader', 'no leader responds, so a standby was saved');
   if (held !== undefined) return attention('retention-held', `retention is held: ${held.message}`);
   if (backup === undefined || inventory?.predecessor === undefined) return unreadSecret(run);
   return attention(
