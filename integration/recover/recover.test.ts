@@ -340,6 +340,15 @@ test('metadata comes back with a secret that lost it, and other metadata stays',
   expect(await live.read(path)).toMatchObject({ max_versions: 9 });
 });
 
+test('a second run adds the metadata that a narrow token had to leave out', async () => {
+  const path = 'team/v2/metadata/app/poor';
+  await live.request('DELETE', path);
+  const token = await tokenWith('', 'values', { 'team/v2/data/app/*': ['create', 'read', 'update'] });
+  expect(await plugin('team/v2/app/poor', { token })).toContain('is not restored');
+  expect(await plugin('team/v2/app/poor')).toContain('its metadata is back');
+  expect(await live.read(path)).toMatchObject({ ...METADATA, current_version: 1 });
+});
+
 test('REC-1: after an upgrade of the engine, the token is checked for the path that the secret has now', async () => {
   await live.write('sys/mounts/old/tune', { options: { version: '2' } });
   await until(

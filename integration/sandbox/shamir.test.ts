@@ -77,6 +77,13 @@ test.concurrent(
   },
 );
 
+test.concurrent('SHAMIR-1: recover opens a snapshot of Vault too', async () => {
+  expect(await withKeys(vault.keys, 'recover', 'secret/db', `--backup=${at('vault.snap')}`)).toMatchObject({
+    exitCode: 0,
+    output: expect.stringContaining('its only version: value'),
+  });
+});
+
 test.concurrent.each([
   ['none', () => undefined, 'opens only with 3 of its unseal keys'],
   ['too few', () => bao.keys.slice(1), 'needs 3 unseal keys, but got only 2'],

@@ -54,3 +54,7 @@ describe('for people', () => {
     expect(formatDuration(milliseconds)).toBe(text);
   });
 });
+
+test('a slow rate has whole bytes', () => {
+  expect(formatBytes(382.2304898573833)).toBe('382 B');
+});

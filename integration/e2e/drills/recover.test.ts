@@ -18,7 +18,7 @@ import { Terminal } from '../harness/terminal.ts';
 import { drill } from './drill.ts';
 
 const TIMEOUT = 400_000;
-/** Secrets in the engine. docs/recover.md has the time for 1,000. */
+/** Secrets in the engine. */
 const SECRETS = Number(process.env.DRILL_SECRETS ?? 120);
 const APP = ['app/db', 'app/db/replica', 'app/a b#?%ü'];
 const BULK = Array.from({ length: SECRETS - APP.length }, (_name, index) => `bulk/${index}`);

@@ -147,8 +147,9 @@ async function reportToUrls(
     ? settings.kind === 'scheduled'
     : options.scheduled === true;
   const { notify } = await import('./notify/notify.ts');
-  const line = await notify(notifies, { report, settings, env, scheduled, took: performance.now() });
-  if (line !== undefined) output.log(line);
+  const lines = await notify(notifies, { report, settings, env, scheduled, took: performance.now() });
+  // One by one, since --quiet shows only those that are warnings.
+  for (const line of lines?.split('\n') ?? []) output.log(line);
 }
 
 /** `head` and pagers close the pipe early (EPIPE), and a terminal can hang up (EIO). Neither changes the work or its exit code. */
