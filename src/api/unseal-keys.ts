@@ -88,7 +88,7 @@ const LABELLED = /^(?:unseal |recovery )?key \d+:\s*(.*)$/i;
  * @returns them in hex
  * @throws {Failure} `config`
  */
-export function parseUnsealKeys(given: string): string[] {
+function parseUnsealKeys(given: string): string[] {
   // Output that was saved through kubectl exec -it has colours.
   const text = stripVTControlCharacters(given).trim();
   const found = /^[{[]/.test(text) ? keysInJson(text) : keysInLines(text);

@@ -16,6 +16,11 @@ export function changedSettings(stored: Readonly<Record<string, unknown>> = {}):
   );
 }
 
+/** Whether a result of {@link changedSettings} has any. */
+export function hasSettings(changed: Readonly<Record<string, unknown>>): boolean {
+  return Object.keys(changed).length > 0;
+}
+
 /** Whether two sets of values are the same. OpenBao returns keys in a fixed order. */
 export function isSameJson(one: unknown, other: unknown): boolean {
   return JSON.stringify(one) === JSON.stringify(other);

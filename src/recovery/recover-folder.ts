@@ -2,7 +2,7 @@ import type { OlderBackup, RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure } from '../base/failure.ts';
 import { requireNewFile } from '../base/new-file.ts';
 import { writePrivateFile } from '../base/private-file.ts';
-import { confirm } from '../base/prompt.ts';
+import { confirm, type Terminal } from '../base/prompt.ts';
 import {
   countOf,
   describeEnd,
@@ -43,7 +43,7 @@ export interface FolderFlags extends Consent {
 
 /** Where a recovery reports and asks. */
 export interface FolderTerminal {
-  readonly process: Pick<NodeJS.Process, 'stdin' | 'stderr'>;
+  readonly process: Terminal;
   readonly log: (line: string) => void;
   readonly signal: AbortSignal;
 }

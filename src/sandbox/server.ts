@@ -53,15 +53,13 @@ const UNSEAL_TIMEOUT = 5 * 60_000;
 const MAX_QUOTED_ERRORS = 4;
 /** Characters of an error with several lines that a failure quotes. */
 const MAX_ERROR_LENGTH = 600;
-/** Harmless errors that every server logs while its data is replaced. */
-const HARMLESS_ERRORS = /cannot find peer|Raft RPC layer closed/;
+/** Harmless errors that every server logs while it is empty, or its data is replaced. */
+const HARMLESS_ERRORS = /none were found|not initialized|cannot find peer|Raft RPC layer closed/;
 
 /** What Raft logs when a snapshot has replaced the database. */
 const RESTORED = /\[INFO\] +storage\.raft: restored user snapshot/;
 /** A server that cannot unseal itself at its start only warns. */
 const ERROR = /\[ERROR\]|^Error|panic:|failed to unseal core/i;
-/** It warns so too while it is empty. */
-const NOT_INITIALIZED = /none were found|not initialized/;
 
 /** Starts a server that only this user can reach, and waits until it responds. */
 export async function startServer(input: ServerInput): Promise<Server> {
@@ -147,7 +145,7 @@ function keepErrors(log: Readable, errors: string[]): void {
   let isKept = false;
   createInterface(log).on('line', (line) => {
     const continues = isKept && !/^\S+ \[[A-Z]+\]/.test(line);
-    isKept = continues || (ERROR.test(line) && !HARMLESS_ERRORS.test(line) && !NOT_INITIALIZED.test(line));
+    isKept = continues || (ERROR.test(line) && !HARMLESS_ERRORS.test(line));
     if (!isKept) return;
     const text = `${continues ? errors.pop() : ''} ${line.replace(/^(\S+ \[(ERROR|WARN)\]|\s*\|)/, '')}`;
     errors.push(text.replace(/\s+/g, ' ').trim().slice(0, MAX_ERROR_LENGTH));

@@ -52,10 +52,8 @@ function filesIn(folder: string): string[] {
   const files = names
     .filter((name) => CONFIGURATION_FILE.test(name) && !name.startsWith('.#'))
     .map((name) => join(folder, name))
-    .map((file) => ({ file, stats: statSync(file, { throwIfNoEntry: false }) }))
-    .filter(({ stats }) => stats?.isDirectory() !== true)
-    .filter(({ file }) => !isBlank(file));
-  if (files.length > 0) return files.map(({ file }) => file);
+    .filter((file) => statSync(file, { throwIfNoEntry: false })?.isDirectory() !== true && !isBlank(file));
+  if (files.length > 0) return files;
   throw new Failure('config', `${FLAG}: the folder ${folder} has no .hcl or .json file`, {
     hint: 'Name what the servers get as -config.',
   });

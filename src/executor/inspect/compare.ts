@@ -68,7 +68,7 @@ async function addNamespace(sandbox: UnsealedSandbox, namespace: string, found: 
     for (const name of await listKeys(sandbox, folder)) {
       // The rest of the response changes with each write, also of the same text.
       if (name !== 'root')
-        found[part].set(namespace + name, digestOf((await dataAt(sandbox, `${folder}/${name}`))?.policy));
+        found[part].set(namespace + name, jsonHash((await dataAt(sandbox, `${folder}/${name}`))?.policy));
     }
   }
   await addEngines(sandbox, namespace, found);
@@ -97,7 +97,7 @@ async function addSecrets(sandbox: UnsealedSandbox, engine: KvPath, found: Conte
     const values = await (secret.engine === 2
       ? latestValues(sandbox, secret, metadata)
       : dataAt(sandbox, apiPath(secret, 'data')).then((data) => data ?? ''));
-    if (values !== undefined) found.secrets.set(prefix + name, digestOf(values));
+    if (values !== undefined) found.secrets.set(prefix + name, jsonHash(values));
   });
   for (const name of unreadable) found.unreadable.add(prefix + name);
 }
@@ -131,7 +131,7 @@ async function dataAt(
   return (response as { readonly data?: Record<string, unknown> } | undefined)?.data;
 }
 
-function digestOf(value: unknown): string {
+function jsonHash(value: unknown): string {
   return createHash('sha256')
     .update(JSON.stringify(value ?? ''))
     .digest('hex');

@@ -32,10 +32,10 @@ export async function requireSecret(
   throw secretFailure(secret, closed, failures[0]);
 }
 
-const valuesSchema = z.object({
+const nonEmptySchema = z.object({
   data: z.record(z.string(), z.unknown()).refine((data) => Object.keys(data).length > 0),
 });
-const versionedSchema = z.object({ data: valuesSchema });
+const versionedSchema = z.object({ data: nonEmptySchema });
 
 /** KV version 2 also responds with settings and metadata, which show nothing about values. So there, only `data/` is read. */
 async function hasValues(
@@ -48,7 +48,7 @@ async function hasValues(
     requestSandbox(sandbox, 'GET', at, { query }).catch(hideSecretValue);
   const located = await locate(sandbox, path);
   if (!('location' in located) || located.location.engine === 1)
-    return valuesSchema.safeParse(await read(path)).success;
+    return nonEmptySchema.safeParse(await read(path)).success;
   const { location } = located;
   for (const name of new Set([location.name.replace(/^(data|metadata)\//, ''), location.name])) {
     if (name !== '' && versionedSchema.safeParse(await read(apiPath({ ...location, name }, 'data'))).success)

@@ -7,7 +7,7 @@ import type { RetentionPlan } from '../../history/retention.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import { findingOf, type Finding } from './finding.ts';
-import { ROOT_KEY_FIX, rootKeyWarning } from './root-key.ts';
+import { rootKeyFailure } from './root-key.ts';
 
 /**
  * What speaks against a restore of `latest`. An archived backup is only a warning, since the store may be that of a copy.
@@ -41,11 +41,6 @@ function archivedFailure({ key, archived }: ListedBackup): Failure | undefined {
       hint: 'Unless this store has only copies, exclude the newest backups from its lifecycle rule, and make a backup.',
     },
   );
-}
-
-function rootKeyFailure({ seal }: ListedBackup): Failure | undefined {
-  const warning = rootKeyWarning({ sealKeyId: seal.keyId, rootKeyId: seal.rootKeyId });
-  return warning === undefined ? undefined : new Failure('config', warning, { hint: ROOT_KEY_FIX });
 }
 
 /** Backups that are named at each end of those that would be deleted. */

@@ -58,7 +58,7 @@ export async function findMore(
   const isMore = ({ name }: FolderSecret): boolean => !known.has(name);
   return {
     older: await backupsWith(isMore, folders, findRolledBack),
-    recreated: await backupsWith(wasReplacedIn(folder), folders, findRolledBack),
+    recreated: await backupsWith(wasReplacedIn(folder), folders),
     further: latestOf([...folders.values()].flatMap((each) => each.secrets.filter(isMore))),
     pasts,
     unchecked,
@@ -100,7 +100,7 @@ function wasReplacedIn({ secrets, mountId }: Folder): (secret: FolderSecret, of:
 async function backupsWith(
   isWanted: (secret: FolderSecret, of: Folder) => boolean,
   folders: ReadonlyMap<BackupFacts, Folder>,
-  findRolledBack: SearchInput['findRolledBack'],
+  findRolledBack?: SearchInput['findRolledBack'],
 ): Promise<OlderBackup[]> {
   const older: OlderBackup[] = [];
   for (const [backup, folder] of folders) {

@@ -1,3 +1,6 @@
+import { Failure } from '../../base/failure.ts';
+import type { BackupManifest } from '../../snapshot/manifest.ts';
+
 interface SealKeys {
   readonly sealKeyId?: string | undefined;
   readonly rootKeyId?: string | undefined;
@@ -19,6 +22,11 @@ export function rootKeyWarning(archive: SealKeys): string | undefined {
   );
 }
 
-/** What to do while new backups have such a root key. */
-export const ROOT_KEY_FIX =
-  'A restart of the active server encrypts the root key with the current key. Keep the earlier one until the backups from before that are gone.';
+/** The same warning for the latest backup, with what ends it for the next ones. */
+export function rootKeyFailure({ seal }: Pick<BackupManifest, 'seal'>): Failure | undefined {
+  const warning = rootKeyWarning({ sealKeyId: seal.keyId, rootKeyId: seal.rootKeyId });
+  if (warning === undefined) return undefined;
+  return new Failure('config', warning, {
+    hint: 'A restart of the active server encrypts the root key with the current key. Keep the earlier one until the backups from before that are gone.',
+  });
+}

@@ -6,7 +6,7 @@ import { sleep } from '../../base/time.ts';
 import { baoCommand } from '../kv-commands.ts';
 import { keysIn } from '../kv-list.ts';
 import { engineOf, folderPath, isKv } from '../kv-path.ts';
-import { changedSettings, isSameJson } from '../kv-settings.ts';
+import { changedSettings, hasSettings, isSameJson } from '../kv-settings.ts';
 import { engineAt, liveEngines, requireSameNamespace, type LiveEngine } from './mounts.ts';
 import { ignoreForbidden, type Permissions } from './permissions.ts';
 import type { LiveServer } from './server.ts';
@@ -94,7 +94,7 @@ async function requireRightToEnable(permissions: Permissions, folder: RecoveredF
   const { namespace, mount, settings } = folder;
   const paths = [`${namespace}sys/mounts/${mount.slice(0, -1)}`];
   // A later run would fill an engine that was left with the defaults.
-  if (!isSameJson(settings.config, {})) paths.push(configPath(folder));
+  if (hasSettings(settings.config)) paths.push(configPath(folder));
   for (const path of paths) {
     if (await permissions.allow('update', path)) continue;
     throw new Failure(
@@ -179,6 +179,6 @@ export async function applyEngine(
     });
   if (folder.engine === 1) return;
   await readConfig(live, folder);
-  if (!isSameJson(settings.config, {}))
+  if (hasSettings(settings.config))
     await node.request('POST', configPath(folder), { token, signal, body: settings.config });
 }

@@ -1,7 +1,7 @@
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import { Failure } from '../../base/failure.ts';
 import { apiPath, inFolder } from '../kv-path.ts';
-import { isSameJson } from '../kv-settings.ts';
+import { hasSettings } from '../kv-settings.ts';
 import { liveLocation } from './mounts.ts';
 import type { Capability, Permissions } from './permissions.ts';
 import type { LiveServer } from './server.ts';
@@ -44,9 +44,7 @@ export async function readFolderAccess(
   const allow = await permissions.readAll([
     ...names.map(dataPath),
     ...names.flatMap(foldersAbove).map(metadataPath),
-    ...folder.secrets
-      .filter(({ metadata }) => !isSameJson(metadata, {}))
-      .map(({ name }) => metadataPath(name)),
+    ...folder.secrets.filter(({ metadata }) => hasSettings(metadata)).map(({ name }) => metadataPath(name)),
   ]);
   const access: FolderAccess = {
     may: (capability, name) => allow(capability, dataPath(name)),

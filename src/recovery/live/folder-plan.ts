@@ -4,7 +4,7 @@ import { forEachConcurrently } from '../../base/concurrently.ts';
 import { Failure } from '../../base/failure.ts';
 import { keysIn } from '../kv-list.ts';
 import { apiPath, inFolder, type KvPath } from '../kv-path.ts';
-import { isSameJson } from '../kv-settings.ts';
+import { hasSettings, isSameJson } from '../kv-settings.ts';
 import { planEngine, type EngineAction } from './engine.ts';
 import { foldersAbove, type FolderAccess } from './folder-access.ts';
 import { readValues, type CurrentSecret } from './kv.ts';
@@ -146,7 +146,7 @@ function planSecret(
 
 /** Whether a secret has metadata, and the live server has nothing of it. */
 export function needsMetadata({ secret, current }: Pick<PlannedSecret, 'secret' | 'current'>): boolean {
-  return current.version === 0 && !isSameJson(secret.metadata, {});
+  return current.version === 0 && hasSettings(secret.metadata);
 }
 
 /** The secrets that have the values of the backup once a plan is carried out. */

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { RecoveredSecret } from '../../api/recovered.ts';
 import { apiPath, type KvPath } from '../kv-path.ts';
-import { changedSettings, isSameJson } from '../kv-settings.ts';
+import { changedSettings, hasSettings, isSameJson } from '../kv-settings.ts';
 import { changed } from './kv.ts';
 import { ignoreForbidden } from './permissions.ts';
 import type { LiveServer } from './server.ts';
@@ -27,7 +27,7 @@ export async function readMetadataGap(
   { node, token, signal }: LiveServer,
   secret: Secret,
 ): Promise<MetadataGap | undefined> {
-  if (isSameJson(secret.metadata, {})) return undefined;
+  if (!hasSettings(secret.metadata)) return undefined;
   const response = await node
     .request('GET', apiPath(secret, 'metadata'), { token, signal })
     .catch(ignoreForbidden);
@@ -37,7 +37,7 @@ export async function readMetadataGap(
   if (Object.entries(secret.metadata).every(([name, value]) => isSameJson(settings[name], value)))
     return undefined;
   const isNew = secret.created !== undefined && secret.created !== stored.created_time;
-  const state = isNew && isSameJson(settings, {}) ? 'withoutMetadata' : 'otherMetadata';
+  const state = isNew && !hasSettings(settings) ? 'withoutMetadata' : 'otherMetadata';
   return { state, settings, version: stored.current_metadata_version };
 }
 

@@ -11,7 +11,7 @@ import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
 import { runMaintenance, type MaintenanceResult } from '../../maintenance/maintenance.ts';
 import { makeBackup, type BackupResult } from '../../operations/backup.ts';
-import { ROOT_KEY_FIX, rootKeyWarning } from '../../operations/root-key.ts';
+import { rootKeyFailure } from '../../operations/root-key.ts';
 import { summaryOf } from '../../repository/inventory.ts';
 import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { explainHold } from '../explain-hold.ts';
@@ -102,9 +102,9 @@ export const backupCommand: Command = {
   },
 };
 
-function rootKeyNote({ manifest: { seal } }: BackupResult): string | undefined {
-  const warning = rootKeyWarning({ sealKeyId: seal.keyId, rootKeyId: seal.rootKeyId });
-  return warning && `${warning} ${ROOT_KEY_FIX}`;
+function rootKeyNote({ manifest }: BackupResult): string | undefined {
+  const failure = rootKeyFailure(manifest);
+  return failure && `${failure.message} ${failure.hint ?? ''}`;
 }
 
 function limitsOf(settings: Settings): SnapshotLimits {

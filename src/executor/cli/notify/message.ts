@@ -57,19 +57,19 @@ export function describeRun(run: NotifiedRun): Message {
   const { command, backup, rehearsal } = report;
   const problem = problemOf(run);
   const outcome = { code: problem?.code, text: problem?.text ?? describeSuccess(report) };
-  return { ...messageOf(command, settings, outcome), key: (backup ?? rehearsal)?.key };
+  return { ...messageAbout(command, settings, outcome), key: (backup ?? rehearsal)?.key };
 }
 
 /** The message with which a person tests a URL for failures. */
 export function testFailure(command: string, settings: Settings): Message {
-  return messageOf(command, settings, {
+  return messageAbout(command, settings, {
     code: 'test',
     text: 'would be reported here if it failed: this is only a test',
   });
 }
 
 /** @param outcome without a code, it is a success */
-function messageOf(
+function messageAbout(
   command: string,
   { namespace = 'default', cluster }: Settings,
   { code, text }: { readonly code: string | undefined; readonly text: string },

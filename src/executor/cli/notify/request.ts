@@ -52,17 +52,17 @@ export function parseUrl(address: string, status: RunStatus, successUrl: string 
     throw new Failure('config', 'it is not a valid URL that begins with https:// or http://');
   const url = new URL(address);
   if (status === 'success' || UPTIME_KUMA.test(url.pathname)) return url;
-  const hint = whyCountsAsSuccess(url, URL.parse(successUrl ?? ''));
+  const hint = whyCountsAsSuccess(url, successUrl);
   if (hint === undefined) return url;
   throw new Failure('config', 'the monitor would record the failure as a success', { hint });
 }
 
 /** @returns the fix */
-function whyCountsAsSuccess(url: URL, success: URL | null): string | undefined {
+function whyCountsAsSuccess(url: URL, successUrl: string | undefined): string | undefined {
   if (/\/fail\/?$/.test(url.search + url.hash))
     return 'Put /fail at the end of the path, before the ? of the URL.';
-  if (isHealthchecksSuccess(url, success)) return 'Add /fail to the path of the URL.';
-  if (url.href !== success?.href || isChat(url) || !HEARTBEAT.test(url.host + url.pathname)) return undefined;
+  if (isHealthchecksSuccess(url, URL.parse(successUrl ?? ''))) return 'Add /fail to the path of the URL.';
+  if (!isAmbiguous(url, successUrl) || !HEARTBEAT.test(url.host + url.pathname)) return undefined;
   return 'It is the URL for success too. Give the one that the monitor has for failures, or none.';
 }
 
@@ -72,13 +72,10 @@ function isHealthchecksSuccess({ hostname, origin, pathname }: URL, success: URL
   return pathname.includes('/ping/') && (isSuccessPath || UUID.test(pathname));
 }
 
-function isChat({ host, pathname }: URL): boolean {
-  return CHATS.some((chat) => chat.test(host + pathname));
-}
-
 /** Whether only the body tells a failure from a success, and the receiver is not known to read it. */
 export function isAmbiguous(url: URL, successUrl: string | undefined): boolean {
-  return url.href === URL.parse(successUrl ?? '')?.href && !isChat(url) && !UPTIME_KUMA.test(url.pathname);
+  const isChat = CHATS.some((chat) => chat.test(url.host + url.pathname));
+  return url.href === URL.parse(successUrl ?? '')?.href && !isChat && !UPTIME_KUMA.test(url.pathname);
 }
 
 /** Discord and Google Chat refuse other fields, and Teams drops a message without a card. The words of a server stay text in each. */
