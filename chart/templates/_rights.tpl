@@ -36,6 +36,10 @@
 - apiGroups: ['']
   resources: [secrets]
   verbs: [get, create, patch, update, delete]
+# To report members that share a zone.
+- apiGroups: [discovery.k8s.io]
+  resources: [endpointslices]
+  verbs: [list]
 # To report why Kubernetes creates no pod for a member.
 - apiGroups: [events.k8s.io]
   resources: [events]

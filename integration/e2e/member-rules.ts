@@ -12,6 +12,30 @@ const mounted = (mount: object): unknown =>
 /** The rules for what members carry, how they are reached, and where their first data comes from. */
 export const MEMBER_RULES: readonly Rule[] = [
   [
+    'names of resources',
+    spec({ resources: { requests: { cpu: 1 }, claims: [{ name: 'a' }] } }),
+    spec({ resources: { request: { cpu: 1 } } }),
+    'unknown field "spec.resources.request"',
+  ],
+  [
+    'fields of a toleration',
+    spec({ tolerations: [{ key: 'a', operator: 'Exists', value: '', effect: '' }] }),
+    spec({ tolerations: [{ key: 'a', efect: 'NoSchedule' }] }),
+    'unknown field "spec.tolerations[0].efect"',
+  ],
+  [
+    'effect of a toleration',
+    spec({ tolerations: [{ key: 'a', effect: 'NoExecute', tolerationSeconds: 30 }] }),
+    spec({ tolerations: [{ key: 'a', effect: 'NoSchedul' }] }),
+    'supported values: "NoSchedule"',
+  ],
+  [
+    'timing of Raft',
+    spec({ raft: { performanceMultiplier: 5 } }),
+    spec({ raft: { performanceMultiplier: 11 } }),
+    'less than or equal to 10',
+  ],
+  [
     'class of a load balancer',
     service({
       type: 'LoadBalancer',

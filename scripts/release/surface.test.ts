@@ -5,10 +5,15 @@ import { breaksIn, readSurface } from './surface.ts';
 
 const RELEASED = join(import.meta.dirname, '../../integration/released/surface.txt');
 
+/** Unknown fields here were admitted, and then Kubernetes refused the pods. All fields that it knows are declared. */
+const NEVER_WORKED = ['backup.resources', 'backup.rehearsal.resources', 'resources', 'tolerations.[]'].map(
+  (field) => `OpenBaoCluster/v1alpha1.spec.${field}.* is gone`,
+);
+
 test('everything that was released still exists, and accepts the same values', async () => {
   const released = (await readFile(RELEASED, 'utf8')).trimEnd().split('\n');
   expect(released.length).toBeGreaterThan(1_500);
-  expect(breaksIn(released, await readSurface())).toEqual([]);
+  expect(breaksIn(released, await readSurface())).toEqual(NEVER_WORKED);
 });
 
 test.each([

@@ -82,7 +82,7 @@ function structural(schema: z.ZodType): Json {
 }
 
 /**
- * Removes what a structural schema must not have: `additionalProperties` next to preserved fields, formats and keywords unknown to the API
+ * Removes what a structural schema must not have: `additionalProperties` next to declared or preserved fields, formats and keywords unknown to the API
  * server, and defaults inside list items, which GitOps tools would report as permanent drift.
  */
 function fit(schema: Json, inList: boolean): Json {
@@ -97,7 +97,7 @@ function fit(schema: Json, inList: boolean): Json {
     ...rest,
     readOnly: undefined,
     format: format === 'date-time' ? format : undefined,
-    additionalProperties: preserves ? undefined : additionalProperties,
+    additionalProperties: preserves || fields.length > 0 ? undefined : additionalProperties,
     items: items === undefined ? undefined : fit(items as Json, true),
     properties: properties && Object.fromEntries(fields.map(([name, field]) => [name, fit(field, inList)])),
   };

@@ -10,7 +10,7 @@ export const CLUSTER_CONDITIONS = {
     reasons: {
       Serving: 'All members serve.',
       MembersMissing:
-        'The message counts the ready members and names what is missing: a member, its pod, or a leader.',
+        'The message counts the ready members and names what is missing: a member, its pod, its vote, or a leader.',
       AwaitingRestore: '`spec.initFrom`: the cluster does not have its data yet. See `Initialized`.',
       NoLeader:
         '`spec.external`: the addresses lead to standbys only. Add the leader, or name the headless Service of all servers.',
@@ -32,6 +32,7 @@ export const CLUSTER_CONDITIONS = {
     description: 'Whether members are being added, removed or replaced.',
     reasons: {
       Progressing: 'The message describes what the operator is doing or waiting for.',
+      VolumeGrowing: 'A volume is smaller than `storage.size`, and its storage has not expanded it yet.',
       UpToDate: 'All members are as the spec wants them.',
       Paused: '`spec.paused` is `true`: the operator changes nothing.',
     },
@@ -117,6 +118,8 @@ export const CLUSTER_CONDITIONS = {
     description: 'Whether all members that run are part of the Raft cluster.',
     reasons: {
       Joined: 'They are.',
+      AwaitingVote:
+        'A new member has no vote yet (`Unknown`), which takes 10 to 20 seconds. Until then the cluster is not `Ready`.',
       NotJoined:
         'A member was removed from the Raft cluster and is running again with stale data. Delete its volume and pod.',
     },

@@ -43,7 +43,9 @@ export function resources(description: string): ReturnType<typeof foreign> {
       'x-kubernetes-preserve-unknown-fields': true,
     },
   };
-  return foreign(description).meta({ properties: { requests: listed, limits: listed } });
+  const claims = { type: 'array', items: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+  const properties = { requests: listed, limits: listed, claims };
+  return z.record(z.string(), z.unknown()).optional().meta({ description, properties });
 }
 
 /** Labels, annotations and the like. */

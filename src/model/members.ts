@@ -35,6 +35,12 @@ export interface Member {
   /** Whether it runs the StatefulSet's current revision, on a volume that is not being deleted. */
   readonly current: boolean;
   readonly leaving: boolean;
+  /** When its pod should be gone, if it is being deleted. */
+  readonly deadline?: Date | undefined;
+  /** Undefined until its pod is scheduled. */
+  readonly node?: string | undefined;
+  /** Whether its node has stopped reporting. It may be off, or run behind a network fault. */
+  readonly nodeLost?: boolean | undefined;
   /** Whether its volume is being deleted: it goes when the pod does. */
   readonly volumeLeaving: boolean;
   /** What keeps it from starting, in Kubernetes' words: an image that cannot be pulled, no node that fits. */
@@ -66,7 +72,7 @@ interface Moment {
 }
 
 function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Member {
-  const { name, uid, deletionTimestamp, labels = {} } = pod.metadata;
+  const { name, uid, labels = {} } = pod.metadata;
   const readiness = readinessOf(pod);
   const state = stateIn(labels, readiness.ready);
   const volumeLeaving = losing?.has(name) === true;
@@ -85,10 +91,27 @@ function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Mem
     current:
       !volumeLeaving &&
       (updateRevision === undefined || labels['controller-revision-hash'] === updateRevision),
-    leaving: deletionTimestamp !== undefined,
+    ...placeOf(pod),
     volumeLeaving,
     problem: startProblemOf(pod),
     waitingReason: startObstacleOf(pod)?.reason,
+  };
+}
+
+function placeOf({
+  metadata,
+  spec,
+  status,
+}: Stored<Pod>): Pick<Member, 'leaving' | 'deadline' | 'node' | 'nodeLost'> {
+  const { deletionTimestamp: end } = metadata;
+  const readiness = status?.conditions?.find(({ type }) => type === 'Ready');
+  return {
+    leaving: end !== undefined,
+    deadline: end === undefined ? undefined : new Date(end),
+    node: spec?.nodeName,
+    // For a silent node Kubernetes changes only this condition. A kubelet would give a reason.
+    nodeLost:
+      readiness?.status === 'False' && !readiness.reason && isTrue(status?.conditions, 'ContainersReady'),
   };
 }
 
@@ -129,6 +152,16 @@ function readinessOf({ metadata, status }: Stored<Pod>): Pick<Member, 'ready' | 
   const readiness = status?.conditions?.find(({ type }) => type === 'Ready');
   const since = new Date(readiness?.lastTransitionTime ?? metadata.creationTimestamp);
   return { ready: isReady({ status }), since };
+}
+
+/** What keeps a member that had started from serving, if that is its node or the deletion of its pod. */
+export function absenceOf({
+  leaving,
+  node,
+  nodeLost,
+}: Pick<Member, 'leaving' | 'node' | 'nodeLost'>): string | undefined {
+  const causes = [leaving && 'Terminating', nodeLost === true && `node ${node ?? ''} does not respond`];
+  return causes.filter(Boolean).join(', ') || undefined;
 }
 
 /** Whether a pod is ready. */

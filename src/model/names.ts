@@ -164,3 +164,6 @@ export function addressOf(names: ClusterNames, member: string): string {
 export function hostOf({ internal, namespace }: ClusterNames, member: string): string {
   return `${member}.${internal}.${namespace}.svc`;
 }
+
+/** The label of a node with its zone. */
+export const ZONE = 'topology.kubernetes.io/zone';

@@ -35,6 +35,17 @@ export function certificateIn(set: Stored<StatefulSet> | undefined): readonly st
   return set?.metadata.annotations?.[CERTIFICATE]?.split(' ');
 }
 
+/**
+ * Annotation of a StatefulSet whose members request CPU and spread over zones by default. One from an earlier release stays as it is:
+ * a change would restart its members, and a quota or a full node might not take them back.
+ */
+export const DEFAULTS = 'openbao.org/pod-defaults';
+
+/** Whether a StatefulSet exists without {@link DEFAULTS}. */
+export function predatesDefaults(set: Stored<StatefulSet> | undefined): boolean {
+  return set !== undefined && set.metadata.annotations?.[DEFAULTS] === undefined;
+}
+
 /** The container of OpenBao in the pod of a member. */
 export const SERVER = 'openbao';
 /** Who members run as by default. Their volumes have to belong to one of both. */

@@ -45,6 +45,7 @@ export const externalSchema = withRules(
 const ONLY_OWN: Readonly<Record<string, string>> = {
   image: '',
   configuration: '',
+  raft: '',
   resources: ': set backup.resources for backup pods',
   affinity: '',
   tolerations: ': set backup.tolerations for backup pods',

@@ -36,6 +36,40 @@ const storage = withRules(
   },
 );
 
+const raft = z.object({
+  performanceMultiplier: z
+    .int()
+    .min(1)
+    .max(10)
+    .optional()
+    .describe(
+      'Members elect another leader after about this many seconds without one. The default is 1. Raise it if they lose their leader on ' +
+        "busy nodes or slow networks: OpenBao's own default is 5. Members restart when it changes.",
+    ),
+});
+
+/** The fields are declared for the API server, which refuses others. The operator passes on whatever is stored. */
+const toleration = z.record(z.string(), z.unknown()).meta({
+  properties: {
+    key: { type: 'string', description: 'Key of the taint. The default matches all keys.' },
+    operator: {
+      type: 'string',
+      description: 'The default is Equal.',
+      enum: ['Exists', 'Equal', 'Lt', 'Gt', ''],
+    },
+    value: { type: 'string', description: 'Value of the taint.' },
+    effect: {
+      type: 'string',
+      description: 'Effect of the taint. The default matches all effects.',
+      enum: ['NoSchedule', 'PreferNoSchedule', 'NoExecute', ''],
+    },
+    tolerationSeconds: {
+      type: 'integer',
+      description: 'How long the taint is tolerated, for effect NoExecute.',
+    },
+  },
+});
+
 /** A letter or digit of any script: the operator converts internationalized names to Punycode for the certificate. */
 const LETTER = String.raw`\p{L}\p{M}\p{N}_`;
 const LABEL = `[${LETTER}]([-${LETTER}]*[${LETTER}])?`;
@@ -131,6 +165,7 @@ export const clusterSpecSchema = withRules(
       description: 'Number of members: 1, 3 or 5. An even number would not tolerate more failures.',
     }),
     storage: storage.default({ size: '10Gi' }).describe('Volume of each member.'),
+    raft: raft.optional().describe('Timing of Raft.'),
     tls: tls.default({ mode: 'OperatorManaged', extraNames: [] }).describe('TLS certificates.'),
     network: networkSchema
       .default({ service: { type: 'ClusterIP' }, isolated: false })
@@ -165,12 +200,13 @@ export const clusterSpecSchema = withRules(
       .describe(
         'What happens to the volumes and the seal key when the OpenBaoCluster is deleted. The value at that moment counts.',
       ),
-    resources: resources('Resource requests and limits of each member.'),
-    affinity: foreign('Affinity of the members. By default they run on different nodes where possible.'),
-    tolerations: z
-      .array(z.record(z.string(), z.unknown()).meta({ 'x-kubernetes-preserve-unknown-fields': true }))
-      .optional()
-      .describe('Tolerations of the members.'),
+    resources: resources(
+      'Resource requests and limits of each member. Without a request or limit for CPU, members of new clusters request 100m.',
+    ),
+    affinity: foreign(
+      'Affinity of the members. By default they run on different nodes and in different zones where possible.',
+    ),
+    tolerations: z.array(toleration).optional().describe('Tolerations of the members.'),
     topologySpreadConstraints: z
       .array(z.record(z.string(), z.unknown()).meta({ 'x-kubernetes-preserve-unknown-fields': true }))
       .optional()

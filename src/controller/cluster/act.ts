@@ -120,7 +120,7 @@ async function actOnMembers(ctx: ClusterContext, observed: Running, plan: Plan &
   const { secondSet } = plan;
   await continueSetUp(ctx, setUp);
   const outgoing = secondSet?.isIncoming === false ? await removeOutgoingSet(ctx, secondSet) : undefined;
-  const scaled = await maintainAndScale(ctx, plan);
+  const scaled = await maintainAndScale(ctx, members, plan);
   if (setUp.done) await deleteBootstrapSecret(ctx);
   const next = { ...plan, replicas: scaled.replicas };
   const objects = await objectsOfMembers(ctx, observed, { ...next, secondSet: outgoing?.set ?? secondSet });
@@ -135,15 +135,29 @@ async function actOnMembers(ctx: ClusterContext, observed: Running, plan: Plan &
   };
 }
 
-async function maintainAndScale(ctx: ClusterContext, { scale }: MembersPlan): Promise<Scaled> {
+async function maintainAndScale(
+  ctx: ClusterContext,
+  members: readonly Member[],
+  { scale }: MembersPlan,
+): Promise<Scaled> {
   if (scale === undefined) return { replicas: 1, maintenance: NOTHING_DUE };
-  if (await isAdminSecretLost(ctx)) ctx.operator.maintenanceSchedule.forget(ctx.cluster.metadata);
+  if (isBecomingReady(ctx, members) || (await isAdminSecretLost(ctx)))
+    ctx.operator.maintenanceSchedule.forget(ctx.cluster.metadata);
   const maintenance = await maintainRaft(ctx, {
     ready: scale.ready,
     shrinks: scale.removes,
     keepAdministrator: (send) => keepAdministrator(ctx, send),
   });
   return scaleMembers(ctx, scale, maintenance);
+}
+
+/** Whether the last member has just become ready. It may have joined, and only OpenBao knows whether it has a vote. */
+function isBecomingReady(
+  { cluster: { status }, spec: { replicas } }: ClusterContext,
+  members: readonly Member[],
+): boolean {
+  const isComplete = replicas > 1 && members.filter(({ ready }) => ready).length === replicas;
+  return isComplete && status?.members !== `${replicas}/${replicas}`;
 }
 
 /** Members that start from now on must join the first one: each that found this Secret would form its own cluster. */

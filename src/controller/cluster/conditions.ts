@@ -4,16 +4,16 @@ import type { Finding } from '../../kube/conditions.ts';
 import { scheduleProblem } from '../../model/backup/schedule.ts';
 import type { ReadContext } from '../model/context.ts';
 import { isObserved } from '../model/rollout.ts';
-import { waitingFinding } from '../openbao/maintenance.ts';
+import { OPERATOR_ACCESS, waitingFinding } from '../openbao/maintenance.ts';
 import { MEMBERS_JOINED } from '../openbao/raft.ts';
 import type { Done } from './act.ts';
 import type { BackupReport } from './backup/report.ts';
 import { externalFindings } from './external/findings.ts';
-import { apartFindings, clusterFindings } from './member-findings.ts';
+import { apartFindings, clusterFindings, votelessFindings } from './member-findings.ts';
 import type { Mode } from './mode.ts';
 import type { Observed } from './observe.ts';
 import { productionFinding } from './production.ts';
-import { shrinkFinding } from './volumes.ts';
+import { growingVolume, shrinkFinding } from './volumes.ts';
 
 /** The findings of the parts that also contribute other fields of the status. */
 interface Parts {
@@ -33,11 +33,10 @@ export function conditionsOf(
   const findings = [
     ...serverFindings(ctx, observed, done, parts),
     ...backups.findings,
-    productionFinding(
-      ctx.spec,
-      backups.findings,
-      observed.hasGeneratedPassword ? ctx.names.admin : undefined,
-    ),
+    productionFinding(ctx.spec, backups.findings, {
+      adminSecret: observed.hasGeneratedPassword ? ctx.names.admin : undefined,
+      majority: observed.majority,
+    }),
     ...parts.certificates,
     ...modeFindings(observed.mode),
     ...lastCopyWhilePaused(observed),
@@ -91,8 +90,10 @@ function serverFindings(ctx: ReadContext, observed: Observed, done: Done, parts:
   return [
     ...clusterFindings(members, spec, isSetUp, {
       podless: running.missingPods.why,
+      growing: growingVolume(ctx),
       notice: shrinkFinding(ctx),
     }),
+    ...(mayBeVoteless(ctx, observed, done) ? votelessFindings(lastFinding(MEMBERS_JOINED, ctx, done)) : []),
     ...parts.upgrade,
     ...(isObserved(set)
       ? []
@@ -104,6 +105,12 @@ function serverFindings(ctx: ReadContext, observed: Observed, done: Done, parts:
     ...(running.keyProblem === undefined ? [] : [needsAttention(running.keyProblem)]),
     ...done.members.maintenance.findings,
   ];
+}
+
+/** Votes are known only while the operator can log in, and a member that is missing is the greater problem. */
+function mayBeVoteless(ctx: ReadContext, { members }: Observed, done: Done): boolean {
+  const isComplete = members.length === ctx.spec.replicas && members.every(({ ready }) => ready);
+  return isComplete && lastFinding(OPERATOR_ACCESS, ctx, done)?.status === 'True';
 }
 
 function needsAttention(message: string): Finding {

@@ -50,7 +50,10 @@ test('the first backup starts with the default role once the location is known t
   const failed = kube.get(Job, name);
   await kube.reconcile('bao');
   expect(firstBackups(kube)).toEqual([name]);
-  expect(kube.get(Job, name)).toBe(failed);
+  expect(kube.get(Job, name)).toMatchObject({
+    metadata: { uid: failed?.metadata.uid },
+    status: failed?.status,
+  });
 });
 
 test.each([

@@ -1,12 +1,15 @@
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { Finding } from '../../kube/conditions.ts';
-import type { Member } from '../../model/members.ts';
+import { absenceOf, type Member } from '../../model/members.ts';
+import { waitingFinding } from '../openbao/maintenance.ts';
 import { quorumFinding } from './quorum.ts';
 
 /** What is known of a cluster besides its members. */
 interface Remarks {
   /** Why members have no pod. */
   readonly podless?: string | undefined;
+  /** Which volume has not reached its size yet. */
+  readonly growing?: string | undefined;
   /** What the user may want to change, although nothing waits for it. */
   readonly notice?: Finding | undefined;
 }
@@ -16,10 +19,10 @@ export function clusterFindings(
   members: readonly Member[],
   spec: ClusterSpec,
   isSetUp: boolean,
-  { podless, notice = NOT_STALLED }: Remarks = {},
+  { podless, growing, notice = NOT_STALLED }: Remarks = {},
 ): Finding[] {
   const ready = members.filter((member) => member.ready).length;
-  const left = members.length !== spec.replicas || members.some((member) => !member.ready || !member.current);
+  const left = !isUpToDate(members, spec);
   const idle = ready < spec.replicas ? undefined : whyIdle(members, isSetUp);
   const well = ready >= spec.replicas && idle === undefined;
   // Surplus members count until they are gone.
@@ -35,9 +38,19 @@ export function clusterFindings(
     is ? { type, status: 'True', reason: yes, message } : { type, status: 'False', reason: no, message };
   return [
     finding('Ready', well, ['Serving', 'MembersMissing']),
-    finding('Reconciling', left, ['Progressing', 'UpToDate']),
+    growthFinding(growing, left) ?? finding('Reconciling', left, ['Progressing', 'UpToDate']),
     loss ?? notice,
   ];
+}
+
+function isUpToDate(members: readonly Member[], { replicas }: ClusterSpec): boolean {
+  return members.length === replicas && members.every(({ ready, current }) => ready && current);
+}
+
+/** A change of members comes first. */
+function growthFinding(message: string | undefined, isChanging: boolean): Finding | undefined {
+  if (message === undefined || isChanging) return undefined;
+  return { type: 'Reconciling', status: 'True', reason: 'VolumeGrowing', message };
 }
 
 /** Why members that are all ready do not serve yet. */
@@ -64,7 +77,10 @@ function sealProblem(members: readonly Member[], { unseal }: ClusterSpec): strin
 }
 
 function problemIn(members: readonly Member[], spec: ClusterSpec): string | undefined {
-  const problems = members.map(({ pod, problem }) => problem && `${pod}: ${problem}`);
+  const problems = members.map((member) => {
+    const problem = member.ready ? member.problem : (absenceOf(member) ?? member.problem);
+    return problem && `${member.pod}: ${problem}`;
+  });
   return (
     problems.find((problem) => problem !== undefined) ?? sealProblem(members, spec) ?? joinProblem(members)
   );
@@ -98,6 +114,13 @@ const DATA_MISSING: Finding = {
     'all members are empty although the cluster was initialized: their volumes were lost. Recover the volumes if you can. Otherwise add ' +
     'initFrom: {} to the spec in the manifest, and create the cluster again, as the manual shows under "All volumes are lost"',
 };
+
+/** The conditions of a cluster in which a member has no vote yet: it would not survive the loss of its leader. */
+export function votelessFindings(joined: Finding | undefined): Finding[] {
+  if (joined?.reason !== 'AwaitingVote') return [];
+  const { message } = joined;
+  return [{ type: 'Ready', status: 'False', reason: 'MembersMissing', message }, waitingFinding(message)];
+}
 
 /** The conditions of a cluster with running members that are not in its Raft cluster. */
 export function apartFindings(joined: Finding | undefined): Finding[] {

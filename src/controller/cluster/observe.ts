@@ -15,6 +15,7 @@ import { hasGeneratedPassword } from './admin-secret.ts';
 import { observeBackups, type ObservedBackups } from './backup/observe.ts';
 import { readCertificates, type Certificates } from './certificate-expiry.ts';
 import { readServerStates } from './external/servers.ts';
+import { findMajority, type Majority } from './majority.ts';
 import { checkMissingPods, type MissingPods } from './missing-pods.ts';
 import type { Mode } from './mode.ts';
 import { withRaftState } from './quorum.ts';
@@ -34,6 +35,8 @@ export interface Observed extends ObservedServers {
   readonly unusableSecrets: readonly UnusableSecret[];
   /** Whether profile `Hardened` asks for the administrator's password to be replaced. */
   readonly hasGeneratedPassword: boolean;
+  /** The node or zone that has most members, if there is one. */
+  readonly majority: Majority | undefined;
   /** Undefined without `spec.backup`, and for a paused or stalled cluster that has no data yet. */
   readonly backups: ObservedBackups | undefined;
 }
@@ -87,6 +90,7 @@ export async function observe(
     unusableSecrets,
     backups,
     hasGeneratedPassword: await hasGeneratedPassword(ctx),
+    majority: await findMajority(ctx, servers.members),
   };
 }
 

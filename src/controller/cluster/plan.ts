@@ -2,7 +2,7 @@ import type { Member } from '../../model/members.ts';
 import { restoresOf } from '../../model/restores.ts';
 import { suspendsBackups } from '../../model/seal-key-rotation.ts';
 import type { ReadContext } from '../model/context.ts';
-import { isProgressing, isRollingOut } from '../model/rollout.ts';
+import { delaysBackups, isProgressing } from '../model/rollout.ts';
 import type { ObservedBackups } from './backup/observe.ts';
 import { planBackups, type BackupFacts, type BackupPlan } from './backup/plan.ts';
 import { retrySteps, retryTime } from './backup/retry.ts';
@@ -71,12 +71,12 @@ function planMembers(ctx: ReadContext, { members, isSetUp }: Observed): MembersP
   return { upgrade, secondSet: planSecondSet(ctx, upgrade), scale: planScale(ctx, members) };
 }
 
-/** Whether members are being initialized, added, removed or replaced. */
+/** Whether members are being initialized, added, removed or replaced, or are about to elect a leader. */
 function isChanging({ operator, cluster, sets, spec }: ReadContext, { members, isSetUp }: Observed): boolean {
   const { conditions } = cluster.status ?? {};
   return (
     !isSetUp ||
-    isRollingOut({ members, set: sets.active, replicas: spec.replicas, conditions, now: operator.now() })
+    delaysBackups({ members, set: sets.active, replicas: spec.replicas, conditions, now: operator.now() })
   );
 }
 

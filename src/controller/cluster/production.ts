@@ -1,5 +1,7 @@
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { Finding } from '../../kube/conditions.ts';
+import { ZONE } from '../../model/names.ts';
+import type { Majority } from './majority.ts';
 
 /** A recommendation for production, with what to do about it. */
 type Recommendation = readonly [isMissing: (spec: ClusterSpec) => boolean, advice: string];
@@ -56,15 +58,21 @@ const FOR_BACKUPS: readonly Recommendation[] = [
   ],
 ];
 
+/** What the spec does not show. */
+interface Circumstances {
+  /** The Secret with a generated password that is to be replaced. */
+  readonly adminSecret?: string | undefined;
+  readonly majority?: Majority | undefined;
+}
+
 /**
  * The condition `ProductionReady`, which lists the recommendations that are not met.
  * @param backups the findings about backups
- * @param adminSecret the Secret with a generated password that is to be replaced
  */
 export function productionFinding(
   spec: ClusterSpec,
   backups: readonly Finding[],
-  adminSecret?: string,
+  { adminSecret, majority }: Circumstances = {},
 ): Finding {
   const type = 'ProductionReady';
   const health = backups.find((finding) => finding.type === 'BackupHealthy');
@@ -72,6 +80,7 @@ export function productionFinding(
   const missing = recommendations
     .filter(([isMissing]) => isMissing(spec))
     .map(([, advice]) => `spec.${advice}`);
+  if (majority !== undefined) missing.push(adviceOnMajority(majority));
   if (adminSecret !== undefined) {
     missing.push(
       `Secret ${adminSecret}: replace the generated password and delete the Secret, as the manual shows under "Log in"`,
@@ -81,4 +90,9 @@ export function productionFinding(
   return missing.length === 0
     ? { type, status: 'True', reason: 'Complete', message: 'all recommendations are met' }
     : { type, status: 'False', reason: 'Incomplete', message: missing.join('; ') };
+}
+
+function adviceOnMajority({ kind, name, pods }: Majority): string {
+  const accept = kind === 'zone' ? `, or accept it with spec.nodeSelector ${ZONE}` : '';
+  return `${kind} ${name} has the majority (${pods.join(', ')}): move a member, as the manual shows under "Where members run"${accept}`;
 }

@@ -1,6 +1,6 @@
 import type { Finding } from '../../kube/conditions.ts';
 import type { ReadContext } from '../model/context.ts';
-import type { Member } from '../../model/members.ts';
+import { absenceOf, type Member } from '../../model/members.ts';
 import { stateOfMember } from '../model/openbao.ts';
 
 /** The members that are missing from the quorum, and those that still have the data. */
@@ -45,9 +45,10 @@ export function quorumFinding(members: readonly Member[]): Finding | undefined {
   const quorum = findLostQuorum(members);
   if (quorum === undefined) return undefined;
   const { lost, survivors } = quorum;
-  const causes = lost.map(
-    ({ pod, empty, problem }) => `${pod} ${empty ? 'is empty' : `is down${problem ? ` (${problem})` : ''}`}`,
-  );
+  const causes = lost.map((member) => {
+    const why = absenceOf(member) ?? member.problem;
+    return `${member.pod} ${member.empty ? 'is empty' : `is down${why ? ` (${why})` : ''}`}`;
+  });
   const first = lost.every(({ empty }) => empty)
     ? 'Recover'
     : 'Bring the other members back, or else recover';

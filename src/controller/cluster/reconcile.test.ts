@@ -293,6 +293,7 @@ test('a cluster is reconciled again within seconds while a member is missing, an
   const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 3 }, { initialized: true });
   kube.putSealKey('bao');
+  kube.openbao.serve(['bao-0', 'bao-1', 'bao-2']);
   await kube.reconcile('bao');
   const againWith = async (missing?: number) => {
     for (const ordinal of [0, 1, 2]) {

@@ -5,7 +5,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { contextOf, type ClusterContext } from '../model/context.ts';
 import { labelsOf } from '../../model/names.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
-import { growVolumes, markVolumes } from './volumes.ts';
+import { growingVolume, growVolumes, markVolumes } from './volumes.ts';
 
 /** The condition Stalled for a volume whose request and capacity differ. */
 async function stalledWith(size: string, asked: string, capacity: string) {
@@ -53,6 +53,24 @@ test('volumes grow to the size of the spec', async () => {
   const { kube, ctx } = growing();
   expect(await growVolumes(ctx)).toEqual([]);
   expect(sizes(kube)).toEqual(['20Gi', '20Gi']);
+});
+
+test('a volume is growing until its capacity is that of the spec', () => {
+  const { kube, ctx } = growing();
+  const report = (status: object) => {
+    kube.put(PersistentVolumeClaim, {
+      metadata: { name: 'data-bao-1', labels: labelsOf('bao', 'server') },
+      status,
+    });
+    return growingVolume(ctx);
+  };
+  const small = { capacity: { storage: '10Gi' } };
+  expect(report(small)).toBe(
+    'spec.storage.size: data-bao-1 has 10Gi of 20Gi: its storage has not expanded it yet',
+  );
+  const conditions = [{ type: 'FileSystemResizePending', message: 'Waiting for user to (re-)start a pod' }];
+  expect(report({ ...small, conditions })).toMatch(/: Waiting for user/);
+  expect(report({ capacity: { storage: '20Gi' } })).toBeUndefined();
 });
 
 test('a storage class that does not let volumes grow is reported with the volume and its size', async () => {

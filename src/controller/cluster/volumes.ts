@@ -88,6 +88,18 @@ export async function growVolumes({ operator, names, spec, signal }: ClusterCont
   return [];
 }
 
+/** Describes a volume whose expansion was requested, and has not happened yet. */
+export function growingVolume({ operator, names, spec }: ReadContext): string | undefined {
+  const { size } = spec.storage;
+  const small = memberNames(names.members, spec.replicas)
+    .map((member) => claimOf(operator, names, member))
+    .find((claim) => bytesOf(claim?.status?.capacity?.storage ?? size) < bytesOf(size));
+  if (small === undefined) return undefined;
+  const { capacity, conditions = [] } = small.status ?? {};
+  const why = conditions.find(({ message }) => message)?.message ?? 'its storage has not expanded it yet';
+  return `spec.storage.size: ${small.metadata.name} has ${capacity?.storage ?? ''} of ${size}: ${why}`;
+}
+
 /** Reports volumes that are larger than the spec requests. It blocks nothing, so the user can set the size back. */
 export function shrinkFinding({ operator, names, spec }: ReadContext): Finding | undefined {
   const { size } = spec.storage;

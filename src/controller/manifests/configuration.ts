@@ -58,7 +58,7 @@ export function serverConfiguration(
       {
         raft: {
           path: PATHS.data,
-          performance_multiplier: 1,
+          performance_multiplier: multiplierOf(spec),
           // OpenBao takes no empty list.
           ...((members > 1 || joins !== undefined) && {
             ...(joins !== undefined && { retry_join_as_non_voter: true }),
@@ -86,6 +86,11 @@ export function serverConfiguration(
     ],
     seal: [{ [spec.unseal.type]: sealOptions(spec, unsealKeyId, previousKeyId) }],
   };
+}
+
+/** Five times quicker than OpenBao's default, unless the spec says otherwise: clients wait for each election. */
+function multiplierOf({ raft }: ClusterSpec): number {
+  return raft?.performanceMultiplier ?? 1;
 }
 
 /**

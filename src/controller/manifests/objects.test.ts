@@ -41,6 +41,13 @@ async function afterUpgrade(changes: object = {}): Promise<OperatorFixture> {
   return kube;
 }
 
+/** Reconciles a StatefulSet that lacks what only this release writes. */
+async function asEarlierRelease(kube: OperatorFixture): Promise<void> {
+  const annotations = { 'openbao.org/pod-defaults': null, 'openbao.org/applied': 'cluster:0' };
+  kube.api.patch(StatefulSet, { namespace: kube.namespace, name: 'bao' }, { metadata: { annotations } });
+  await kube.reconcile('bao');
+}
+
 const templateIn = (kube: OperatorFixture): Template | undefined =>
   kube.get(StatefulSet, 'bao')?.spec?.template;
 const commandIn = (kube: OperatorFixture) => templateIn(kube)?.spec?.containers[0]?.command;
@@ -92,8 +99,37 @@ test('members of a spec without newer fields are made byte for byte as before th
   };
   kube.putCluster('bao', spec, { initialized: true });
   await kube.reconcile('bao');
+  await asEarlierRelease(kube);
   const before = await readFile(new URL('./testing/members-before.json', import.meta.url), 'utf8');
   expect(JSON.stringify(kube.get(StatefulSet, 'bao')?.spec)).toBe(JSON.stringify(JSON.parse(before)));
+});
+
+test.each([
+  [undefined, { requests: { cpu: '100m' } }],
+  [{ requests: { memory: '1Gi' } }, { requests: { memory: '1Gi', cpu: '100m' } }],
+  [{ requests: { cpu: 0 } }, { requests: { cpu: 0 } }],
+  [{ limits: { cpu: '50m' } }, { limits: { cpu: '50m' } }],
+])('members of a new cluster with the resources %j get %j, and spread', async (resources, expected) => {
+  const kube = new OperatorFixture();
+  kube.putCluster('bao', { resources });
+  await kube.reconcile('bao');
+  await kube.reconcile('bao');
+  const { containers, affinity } = templateIn(kube)?.spec ?? {};
+  expect(containers?.[0]?.resources).toEqual(expected);
+  const terms = affinity?.podAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution;
+  expect(terms?.map(({ podAffinityTerm }) => podAffinityTerm.topologyKey)).toEqual([
+    'kubernetes.io/hostname',
+    'topology.kubernetes.io/zone',
+  ]);
+});
+
+test('members restart for another timing of Raft, and get no request that they did not have', async () => {
+  const kube = await afterUpgrade({ raft: { performanceMultiplier: 5 } });
+  expect(kube.get(ConfigMap, 'bao-config')?.data?.[CONFIGURATION_FILE]).toContain(
+    '"performance_multiplier": 5',
+  );
+  expect(templateIn(kube)?.metadata?.annotations).not.toEqual(RELEASED.metadata?.annotations);
+  expect(templateIn(kube)?.spec?.containers[0]?.resources).toBeUndefined();
 });
 
 test('an audit device with options only is one that OpenBao can read', async () => {

@@ -14,7 +14,7 @@ import { sizeOf, type ClusterContext } from '../model/context.ts';
 import { labelsOf, memberNames, type ClusterNames } from '../../model/names.ts';
 import { isBeingRestored } from '../../model/restores.ts';
 import type { ClusterSecrets } from '../model/secrets.ts';
-import { certificateSince, imageIn, restartOnIn } from '../../model/server-pod.ts';
+import { certificateSince, imageIn, predatesDefaults, restartOnIn } from '../../model/server-pod.ts';
 import { clientServices, disruptionBudget, internalService, memberAccount } from './access.ts';
 import { CONFIGURATION_FILE, reloadsCertificate, serverConfiguration } from './configuration.ts';
 import { readsFolders, statefulSet, type MembersInput } from './stateful-set.ts';
@@ -76,6 +76,7 @@ export function memberObjects(
         spec,
         ...now,
         ...start,
+        predatesDefaults: predatesDefaults(there),
         keySecret: secrets.keySecret,
         volumeSize: there?.spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.storage,
         certificate: [digest, certificateSince(there, digest, operator.now())],

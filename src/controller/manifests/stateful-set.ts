@@ -9,9 +9,20 @@ import {
   selectorOf,
   type ClusterNames,
 } from '../../model/names.ts';
-import { CERTIFICATE, GROUP, IMAGE, PATHS, RESTART_ON, SERVER, TURN, USER } from '../../model/server-pod.ts';
+import {
+  CERTIFICATE,
+  DEFAULTS,
+  GROUP,
+  IMAGE,
+  PATHS,
+  RESTART_ON,
+  SERVER,
+  TURN,
+  USER,
+} from '../../model/server-pod.ts';
 import { CONFIGURATION_FILE } from './configuration.ts';
 import { sealPluginOf } from '../../model/seal-plugin.ts';
+import { memberPlacement } from './member-placement.ts';
 import { podSecurity } from './security-context.ts';
 
 type PodSpec = NonNullable<NonNullable<StatefulSet['spec']>['template']['spec']>;
@@ -41,6 +52,8 @@ export interface MembersInput {
    * It drops some settings then: up to 2.6 it merges what it finds in a folder, and forgets a few fields.
    */
   readonly readsFolders?: boolean;
+  /** Whether the StatefulSet exists without {@link DEFAULTS}. */
+  readonly predatesDefaults?: boolean;
 }
 
 /** While a snapshot blocks a cluster, reads and writes hang for seconds: no reason to kill a member. */
@@ -68,6 +81,7 @@ export function statefulSet(input: MembersInput): KubeManifest<StatefulSet> {
       annotations: {
         [TURN]: String(turn),
         [IMAGE]: image,
+        ...(input.predatesDefaults !== true && { [DEFAULTS]: 'true' }),
         ...(certificate !== undefined && { [CERTIFICATE]: certificate.join(' ') }),
       },
     },
@@ -149,8 +163,10 @@ function podSpec({
   spec,
   image,
   readsFolders = false,
+  predatesDefaults = false,
   keySecret = names.unsealKey,
 }: MembersInput): PodSpec {
+  const { resources, affinity } = memberPlacement(names, spec, predatesDefaults);
   return {
     serviceAccountName: names.cluster,
     // OpenBao takes BAO_* for its settings, and a Service may be called bao.
@@ -159,7 +175,10 @@ function podSpec({
     terminationGracePeriodSeconds: 60,
     securityContext: podSecurity(spec, { runAsUser: USER, runAsGroup: GROUP, fsGroup: GROUP }),
     initContainers: spec.initContainers?.map(sidecarOf),
-    containers: [server(names, spec, { image, readsFolders }), ...(spec.sidecars ?? []).map(sidecarOf)],
+    containers: [
+      server(names, { ...spec, resources }, { image, readsFolders }),
+      ...(spec.sidecars ?? []).map(sidecarOf),
+    ],
     volumes: [
       ...configurationVolumes(names, readsFolders),
       { name: 'tls', secret: { secretName: certificateOf(names, spec) } },
@@ -171,7 +190,7 @@ function podSpec({
       { name: 'tmp', emptyDir: {} },
       ...((spec.volumes ?? []) as NonNullable<PodSpec['volumes']>),
     ],
-    affinity: spec.affinity ?? apart(names),
+    affinity,
     tolerations: spec.tolerations,
     topologySpreadConstraints: spec.topologySpreadConstraints as PodSpec['topologySpreadConstraints'],
     nodeSelector: spec.nodeSelector,
@@ -258,17 +277,5 @@ function server(
       { name: 'tmp', mountPath: '/tmp' },
       ...(spec.volumeMounts ?? []),
     ],
-  };
-}
-
-/** Keeps members on different nodes where there are enough. */
-function apart(names: ClusterNames): PodSpec['affinity'] {
-  const labelSelector = { matchLabels: selectorOf(names.cluster, 'server') };
-  return {
-    podAntiAffinity: {
-      preferredDuringSchedulingIgnoredDuringExecution: [
-        { weight: 100, podAffinityTerm: { labelSelector, topologyKey: 'kubernetes.io/hostname' } },
-      ],
-    },
   };
 }

@@ -21,12 +21,20 @@ export interface RolloutProgress {
   readonly now: Date;
 }
 
-/** Whether members are being added, removed or replaced. */
-export function isRollingOut(rollout: Rollout): boolean {
+/**
+ * Whether backups have to wait: for a change of members, which may stop the leader, or for an election. A member that is merely down
+ * delays nothing: that is when a backup is needed most.
+ */
+export function delaysBackups(rollout: Rollout): boolean {
   const { members, set, replicas } = rollout;
-  const isDone =
-    isObserved(set) && members.length === replicas && members.every(({ current, ready }) => current && ready);
-  return !isDone && isProgressing(rollout);
+  const isChanging =
+    !isObserved(set) ||
+    (set?.spec?.replicas ?? replicas) !== replicas ||
+    members.length > replicas ||
+    members.some(({ current }) => !current);
+  const awaitsLeader =
+    !members.some(({ active }) => active) && members.filter(({ ready }) => ready).length < replicas;
+  return (isChanging || awaitsLeader) && isProgressing(rollout);
 }
 
 /** Whether Kubernetes has processed the latest spec. Until then all members appear current. */

@@ -14,6 +14,8 @@ import { configureEmptyJwtMethod, fingerprint, updateOwnLogin, updateTokenKeys }
 
 /** Milliseconds between two sessions while the operator or backups cannot log in: that may be fixed at any time, without an event. */
 const LOGIN_RETRY_INTERVAL = 10_000;
+/** The same while a new member waits for its vote. */
+const VOTE_POLL_INTERVAL = 4_000;
 /** The same while members are about to leave. */
 const SHRINK_POLL_INTERVAL = 2_000;
 
@@ -63,15 +65,18 @@ export async function maintainRaft(ctx: ClusterContext, input: MaintenanceInput)
       throw error;
     })
     .catch(lockedOut);
-  const isWell = maintenance.findings.every(
-    ({ type, status }) => status === 'True' || type === EMERGENCY_LOGIN,
-  );
-  const { requeueAfter = isWell ? RESYNC_INTERVAL : LOGIN_RETRY_INTERVAL } = maintenance;
+  const { requeueAfter = intervalAfter(maintenance) } = maintenance;
   operator.maintenanceSchedule.record(cluster.metadata, now, requeueAfter, {
     ...maintenance,
     mayShrink: false,
   });
   return { ...maintenance, requeueAfter };
+}
+
+function intervalAfter({ findings }: Maintenance): number {
+  if (findings.some(({ reason }) => reason === 'AwaitingVote')) return VOTE_POLL_INTERVAL;
+  const isWell = findings.every(({ type, status }) => status === 'True' || type === EMERGENCY_LOGIN);
+  return isWell ? RESYNC_INTERVAL : LOGIN_RETRY_INTERVAL;
 }
 
 function lockedOut(error: unknown): Maintenance {
@@ -104,8 +109,9 @@ async function maintain(
   }
   const peers = await readPeers(send);
   // New members have no votes on purpose.
-  if (ctx.sets.other === undefined) await giveVotes(send, memberNames(names.members, spec.replicas), peers);
-  const joined = joinedFinding(ready, peers);
+  const voters = ctx.sets.other === undefined ? memberNames(names.members, spec.replicas) : [];
+  await giveVotes(send, voters, peers);
+  const joined = joinedFinding(ready, peers, voters);
   const { logins, tokenKeys } = await maintainLogins(ctx, send);
   const findings = [accessFinding(undefined), joined, ...logins, await openbao.maintainEmergencyLogin(send)];
   const awaitsFirstLogin = await keepAdministrator?.(send);

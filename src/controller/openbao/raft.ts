@@ -48,10 +48,22 @@ export async function giveVotes(
 /** Condition for whether all running members belong to one Raft cluster. */
 export const MEMBERS_JOINED = 'MembersJoined';
 
-/** Whether members that are ready belong to the Raft cluster. One that was taken out looks ready, and never joins again. */
-export function joinedFinding(ready: readonly string[], peers: readonly Peer[]): Finding {
+/**
+ * Whether members that are ready belong to the Raft cluster. One that was taken out looks ready, and never joins again.
+ * @param voters the members that are to have a vote
+ */
+export function joinedFinding(
+  ready: readonly string[],
+  peers: readonly Peer[],
+  voters: readonly string[] = [],
+): Finding {
   const type = MEMBERS_JOINED;
   const outsiders = ready.filter((member) => !peers.some(({ node_id: id }) => id === member));
+  const voteless = voters.filter((member) => peers.some(({ node_id: id, voter }) => id === member && !voter));
+  if (outsiders.length === 0 && voteless.length > 0) {
+    const message = `${voteless.join(' and ')}: no vote yet. OpenBao gives it to a new member that has kept up for ten seconds`;
+    return { type, status: 'Unknown', reason: 'AwaitingVote', message };
+  }
   // Peers that have none of these names do not show which member is missing.
   if (outsiders.length === 0 || outsiders.length === ready.length) {
     return {

@@ -1,7 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { isTrue } from '../../kube/conditions.ts';
-import type { Job, Pod, StatefulSet } from '../../kube/kinds.ts';
+import type { Job, PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/kinds.ts';
 import type { KubeObject, Stored } from '../../kube/object.ts';
 import { isReady, startProblemOf } from '../../model/members.ts';
 
@@ -31,6 +31,12 @@ export function ofCluster(cluster: Stored<OpenBaoCluster>): object {
 export function ofStatefulSet(set: Stored<StatefulSet>): object {
   const { observedGeneration, updateRevision, replicas } = set.status ?? {};
   return { ...ofApplied(set), observedGeneration, updateRevision, replicas };
+}
+
+/** A claim matters when it is bound, and while it grows. */
+export function ofClaim({ metadata, spec, status }: Stored<PersistentVolumeClaim>): object {
+  const messages = status?.conditions?.map(({ message }) => message);
+  return { uid: metadata.uid, volume: spec?.volumeName, capacity: status?.capacity, messages };
 }
 
 /** The progress of a Job is read from its pod. */

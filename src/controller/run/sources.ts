@@ -7,6 +7,7 @@ import { OpenBaoRestores, restoresOf } from '../../model/restores.ts';
 import type { Operator } from '../model/operator.ts';
 import {
   ofApplied,
+  ofClaim,
   ofCluster,
   ofJob,
   ofPod,
@@ -32,7 +33,7 @@ export function clusterSource(operator: Operator, applied: readonly Informer<Kub
     owns(statefulSets, OpenBaoClusters, ofStatefulSet),
     watches(pods, clusterOf, ofPod),
     watches(jobs, clusterOf, ofJob),
-    watches(claims, clusterOf, ({ metadata, spec }) => `${metadata.uid} ${spec?.volumeName ?? ''}`),
+    watches(claims, clusterOf, ofClaim),
     watches(restores, ({ metadata, spec }) => [`${metadata.namespace}/${spec?.cluster ?? ''}`], ofRestore),
     sealKeyChanges(operator),
   ]);

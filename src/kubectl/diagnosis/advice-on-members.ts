@@ -1,24 +1,50 @@
 import { withoutStop } from '../../base/failure.ts';
-import type { Member } from '../../model/members.ts';
+import { absenceOf, type Member } from '../../model/members.ts';
 import { volumeOf } from '../../model/names.ts';
 import { GRACE_PERIOD, type Advice, type Subject } from './subject.ts';
 
 /** Advice on members that are not ready, and will not become so by themselves. */
 export function adviceOnMembers(members: readonly Member[], subject: Subject, now: Date): Advice[] {
+  const isHeld = ({ deadline }: Member): boolean => deadline !== undefined && deadline < now;
+  const absent = members.filter((member) => member.nodeLost === true || isHeld(member));
   const unready = members.filter(
-    ({ ready, leaving, since, problem }) =>
-      !ready && !leaving && (problem !== undefined || now.getTime() - since.getTime() > GRACE_PERIOD),
+    ({ ready, leaving, nodeLost, since, problem }) =>
+      !ready &&
+      !leaving &&
+      nodeLost !== true &&
+      (problem !== undefined || now.getTime() - since.getTime() > GRACE_PERIOD),
   );
   // An empty member reports itself as sealed too, but a restart does not help it.
   const sealed = unready.filter(
     (member) => member.sealed === true && !member.empty && member.problem === undefined,
   );
   return [
+    ...absent.map((member) => adviceOnAbsent(member, subject)),
     ...(sealed.length === 0 ? [] : [adviceOnSealed(sealed.map(({ pod }) => pod).join(' '), subject)]),
     ...unready
       .filter((member) => !sealed.includes(member))
       .map((member) => adviceOnMember(member, members, subject)),
   ];
+}
+
+/** Kubernetes never replaces the pod of a silent node by itself: its OpenBao may still run, and use the volume. */
+function adviceOnAbsent(member: Member, { kubectl }: Subject): Advice {
+  const { pod, node = '', nodeLost } = member;
+  const what = `${pod}: ${absenceOf(member) ?? ''}`;
+  if (nodeLost !== true) {
+    const says = `${what}, and should be gone by now. A finalizer of the pod holds it, or its node does not respond`;
+    return {
+      says,
+      commands: [
+        kubectl(`get pod ${pod} --output=jsonpath={.metadata.finalizers}`),
+        kubectl(`get node ${node}`),
+      ],
+    };
+  }
+  return {
+    says: `${what}. The member returns with its node. To start it elsewhere, first make sure that the node is off`,
+    commands: [kubectl(`get node ${node}`), kubectl(`delete pod ${pod} --force`)],
+  };
 }
 
 /** The scheduler's messages for a pod whose volume is gone, or is on a node that is. */

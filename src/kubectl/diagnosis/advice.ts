@@ -10,7 +10,7 @@ import { adviceOnEmptyStart, adviceOnInit, adviceOnUnchecked, pendingInit } from
 import { adviceOnMembers } from './advice-on-members.ts';
 import { adviceOnListing, adviceOnLoss, withLostStore } from './bucket.ts';
 import { commandsFor, keepOldVolumes, loginCommandsFor, rehearsalCommandsFor } from './commands-by-reason.ts';
-import { adviceOnRotation } from './hints.ts';
+import { adviceOnGrowth, adviceOnRotation } from './hints.ts';
 import { adviceOnRestores } from './restores.ts';
 import { adviceOnStaleness } from './staleness.ts';
 import { adviceSubject, GRACE_PERIOD, type Advice, type Subject } from './subject.ts';
@@ -38,6 +38,7 @@ export function adviceFor(state: ClusterState, members: readonly Member[]): Advi
     // The advice on the seal key already covers that stall.
     ...(stalledByKey(state) === undefined ? adviceOnCluster(conditions, subject, facts) : []),
     ...adviceOnRotation(state, subject),
+    ...adviceOnGrowth(state, subject, true),
     // Before any advice to back up: the cluster may be empty by mistake.
     ...adviceOnPredecessor(state, conditions.get('PredecessorBackups'), subject),
     ...adviceOnEmptyStart(state, subject),

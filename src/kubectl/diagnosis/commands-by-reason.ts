@@ -110,6 +110,7 @@ const COMMANDS: Readonly<Record<string, Commands>> = {
   ScheduleNotValid: edit,
   ChangedTooLate: edit,
   StorageCannotGrow: edit,
+  VolumeGrowing: describeAll('pvc', 'server'),
   MemberStuck: edit,
   NetworkClosed: edit,
   SecretNotUsable: fixSecrets,

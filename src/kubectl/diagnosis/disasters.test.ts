@@ -209,7 +209,7 @@ test('a paused cluster is a hint, since a requested rotation does not show in it
 });
 
 test('KEYFILE-5: suspended backups and a missing administrator are hints, and no alarm', () => {
-  const overview = day({}, { lacksAdminSecret: true }, { suspend: true });
+  const overview = day({ awaitsFirstLogin: true }, { lacksAdminSecret: true }, { suspend: true });
   expect([overview.state, commandsOf(overview.hints)]).toEqual([
     'healthy',
     [
@@ -223,7 +223,71 @@ test('KEYFILE-5: suspended backups and a missing administrator are hints, and no
   );
   expect(text).not.toContain('disasters.md');
   const conditions = [condition('EmergencyLoginReady', 'False', 'SwitchedOff')];
-  expect(day({ conditions }, { lacksAdminSecret: true }).hints).toEqual([]);
+  expect(day({ conditions, awaitsFirstLogin: true }, { lacksAdminSecret: true }).hints).toEqual([]);
+});
+
+test('the Secret of the administrator is not missed once it was deleted as advised', () => {
+  expect(day({}, { lacksAdminSecret: true }).hints).toEqual([]);
+});
+
+/** What status prints when one pod that is not ready has these fields. */
+function withBrokenPod(metadata: object, conditions: object[]): string {
+  const broken = pods.findIndex((pod) => pod.metadata.labels?.['openbao-active'] !== 'true');
+  const changed = pods.map((pod, index) =>
+    index === broken
+      ? {
+          ...pod,
+          metadata: { ...pod.metadata, ...metadata },
+          spec: { nodeName: 'n1' },
+          status: { ...pod.status, conditions },
+        }
+      : pod,
+  );
+  return describeCluster(day({}, { pods: changed as never }), now).replace(/\s+/g, ' ');
+}
+
+test('a member that a finalizer holds is Terminating, and not sealed', () => {
+  const labels = { ...pods[0]?.metadata.labels, 'openbao-sealed': 'true' };
+  const text = withBrokenPod({ deletionTimestamp: ago(1), labels }, [
+    condition('Ready', 'False', 'PodCompleted'),
+  ]);
+  expect(text).toMatch(/prod-\d: Terminating, and should be gone by now.*finalizers/);
+  expect(text).not.toMatch(/\bsealed|delete pod/);
+});
+
+test('a member on a silent node is reported with that node', () => {
+  const conditions = [
+    { type: 'Ready', status: 'False' },
+    { type: 'ContainersReady', status: 'True' },
+  ];
+  expect(withBrokenPod({}, conditions)).toMatch(
+    /: node n1 does not respond.*node is off.*delete pod prod-\d --force/,
+  );
+  expect(withBrokenPod({ deletionTimestamp: ago(1) }, conditions)).toContain(
+    ': Terminating, node n1 does not',
+  );
+});
+
+test('the cause of a young problem is shown, although it needs no attention yet', () => {
+  const message = '0 of 3 members are ready; Kubernetes cannot create pod prod-0: exceeded quota';
+  const ready = {
+    ...condition('Ready', 'False', 'MembersMissing'),
+    message,
+    lastTransitionTime: now.toISOString(),
+  };
+  expect(day({ conditions: [ready] })).toMatchObject({ state: 'not ready yet', hints: [{ says: message }] });
+});
+
+test.each([
+  [1, 'hints'],
+  [20, 'attention'],
+] as const)('a volume that has not grown for %i minutes is among the %s', (minutes, list) => {
+  const lastTransitionTime = new Date(now.getTime() - minutes * 60_000).toISOString();
+  const overview = day({
+    conditions: [{ ...condition('Reconciling', 'True', 'VolumeGrowing'), lastTransitionTime }],
+  });
+  expect([...overview.hints, ...overview.attention]).toEqual(overview[list]);
+  expect(commandsOf(overview[list])).toEqual([expect.stringMatching(/^describe pvc /)]);
 });
 
 test.each([

@@ -14,10 +14,11 @@ import {
   hintsOnStart,
   pendingInit,
 } from './advice-on-init.ts';
+import { commandsFor } from './commands-by-reason.ts';
 import { adviceSubject, type Advice, type Subject } from './subject.ts';
 
-/** Milliseconds after which an unfinished rotation needs attention. One takes a few minutes. */
-const ROTATION_OVERDUE = 15 * 60_000;
+/** Milliseconds after which a rotation or the expansion of a volume needs attention. Each takes a few minutes. */
+const OVERDUE = 15 * 60_000;
 
 /** What may be intended or passes by itself, with its command. It leaves a cluster healthy. */
 export function hintsFor(state: ClusterState): Advice[] {
@@ -30,12 +31,33 @@ export function hintsFor(state: ClusterState): Advice[] {
     ...hintsOnStart(state, subject),
     ...hintOnRestore(state, subject),
     ...(rotation && !isOverdue(rotation, state) ? [describeRotation(rotation, subject)] : []),
+    ...adviceOnGrowth(state, subject, false),
     ...hintOnEarlierKeys(state, subject),
     ...hintOnPause(subject),
     ...hintOnSchedule(subject),
     ...hintOnLogin(state, subject),
     ...hintOnInitFrom(state, subject),
   ];
+}
+
+/** Why a cluster is not ready, while that is too young to need attention. */
+export function hintOnReadiness(state: ClusterState, attention: readonly Advice[]): Advice[] {
+  if (attention.length > 0) return [];
+  const ready = state.cluster.status?.conditions?.find(({ type }) => type === 'Ready');
+  return ready?.status === 'False' && pendingInit(state) === undefined
+    ? [{ says: ready.message, commands: [] }]
+    : [];
+}
+
+/**
+ * Advice on a volume that is smaller than the spec requests.
+ * @param isLate whether to give it for an expansion that is overdue, or for one that is not
+ */
+export function adviceOnGrowth({ cluster, now }: ClusterState, subject: Subject, isLate: boolean): Advice[] {
+  const growth = cluster.status?.conditions?.find(({ reason }) => reason === 'VolumeGrowing');
+  if (growth === undefined || now.getTime() - Date.parse(growth.lastTransitionTime) > OVERDUE !== isLate)
+    return [];
+  return [{ says: growth.message, commands: commandsFor(growth.reason, subject) }];
 }
 
 /** Advice on a rotation of the seal key that does not end. */
@@ -53,7 +75,7 @@ function unfinishedRotation({ cluster: { status } }: ClusterState): RotationStat
 }
 
 function isOverdue({ phase, started }: RotationStatus, { now }: ClusterState): boolean {
-  return !isFinal(phase) && now.getTime() - Date.parse(started) > ROTATION_OVERDUE;
+  return !isFinal(phase) && now.getTime() - Date.parse(started) > OVERDUE;
 }
 
 function describeRotation({ phase, from, to, message }: RotationStatus, { kubectl, names }: Subject): Advice {
@@ -89,13 +111,26 @@ function hintOnSchedule({ spec, kubectl, names }: Subject): Advice[] {
   return [{ says: 'Backups are suspended. To resume them:', commands: [command] }];
 }
 
-function hintOnLogin({ cluster, lacksAdminSecret }: ClusterState, { kubectl, names }: Subject): Advice[] {
+function hintOnLogin(state: ClusterState, { kubectl, names }: Subject): Advice[] {
+  const { cluster, lacksAdminSecret } = state;
   const login = cluster.status?.conditions?.find(({ type }) => type === EMERGENCY_LOGIN);
   if (login?.reason === 'SwitchedOff') return [];
   // The message has the command.
   if (login !== undefined && (login.status === 'False' || login.reason === 'NotSwitchedOff'))
     return [{ says: `Emergency login: ${login.message}`, commands: [] }];
-  if (lacksAdminSecret !== true) return [];
+  if (lacksAdminSecret !== true || !mayNeedAdminSecret(state)) return [];
   const says = `The Secret ${names.admin} does not exist. If no administrator can log in:`;
   return [{ says, commands: [kubectl(`openbao login --emergency ${names.cluster}`)] }];
+}
+
+/** Milliseconds for which a cluster counts as just rebuilt. */
+const REBUILT = 24 * 3_600_000;
+
+/** The manual advises deleting the Secret after the first login. It is missed only before that, or when it was lost with its cluster. */
+function mayNeedAdminSecret({ cluster: { metadata, status }, now }: ClusterState): boolean {
+  const isRestored = status?.conditions?.some(
+    ({ type, reason }) => type === 'Initialized' && reason === 'Restored',
+  );
+  const isNew = now.getTime() - Date.parse(metadata.creationTimestamp) < REBUILT;
+  return status?.awaitsFirstLogin === true || (isRestored === true && isNew);
 }

@@ -8,7 +8,7 @@ import { memberSets, namesOf } from '../../model/names.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { shownSpecOf, type ShownSpec } from '../state/shown-spec.ts';
 import { adviceFor } from './advice.ts';
-import { hintsFor } from './hints.ts';
+import { hintOnReadiness, hintsFor } from './hints.ts';
 import { recentRestores } from './restores.ts';
 import { stalenessOf, type Staleness } from './staleness.ts';
 import type { Advice } from './subject.ts';
@@ -53,7 +53,7 @@ export type State = 'healthy' | 'not ready yet' | 'needs attention';
 /** What is shown of a member. */
 export interface ShownMember extends Pick<
   Member,
-  'pod' | 'ready' | 'active' | 'sealed' | 'version' | 'waitingReason'
+  'pod' | 'ready' | 'active' | 'sealed' | 'version' | 'waitingReason' | 'leaving' | 'node' | 'nodeLost'
 > {
   /** Undefined until OpenBao has labelled the pod. An uninitialized member also reports `sealed`. */
   readonly initialized: boolean | undefined;
@@ -116,7 +116,7 @@ export function overviewOf(state: ClusterState): Overview {
     upgrade: status.upgrade,
     restore: restore && restoreOf(restore),
     attention,
-    hints: hintsFor(state),
+    hints: [...hintOnReadiness(state, attention), ...hintsFor(state)],
     unseen,
     unchecked: uncheckedIn(state),
     stale,
@@ -159,10 +159,22 @@ function serversOf(
 }
 
 function shownMember(member: Member, pods: ClusterState['pods']): ShownMember {
-  const { pod, ready, active, sealed, version, problem, waitingReason } = member;
+  const { pod, ready, active, sealed, version, problem, waitingReason, leaving, node, nodeLost } = member;
   const label = pods.find(({ metadata }) => metadata.name === pod)?.metadata.labels?.['openbao-initialized'];
   const initialized = label === undefined ? undefined : label === 'true';
-  return { pod, ready, active, sealed, initialized, version, trouble: problem, waitingReason };
+  return {
+    pod,
+    ready,
+    active,
+    sealed,
+    initialized,
+    version,
+    trouble: problem,
+    waitingReason,
+    leaving,
+    node,
+    nodeLost,
+  };
 }
 
 function backupsOf(spec: NonNullable<ShownSpec['backup']>, status: BackupStatus): Backups {

@@ -111,7 +111,7 @@ async function obstacleOf(
 
 function stateOf({ spec }: Stored<Job>, pod: Stored<Pod> | undefined, problem: string | undefined): string {
   if (spec?.suspend === true)
-    return 'waits for a restart of members, a restore or a rotation of the seal key';
+    return 'waits for a leader, a change of members, a restore or a rotation of the seal key';
   if (problem !== undefined) return `waits: ${problem}`;
   return pod?.status?.phase === 'Running' ? 'runs' : 'starts';
 }

@@ -1,6 +1,7 @@
 import { formatBytes } from '../../base/units.ts';
 import { describeEarlierTarget } from '../../model/backup/earlier-targets.ts';
 import { describeSealKeys } from '../../model/backup/needed-seal-keys.ts';
+import { absenceOf } from '../../model/members.ts';
 import type { Backups, Overview, ShownMember } from '../diagnosis/overview.ts';
 import { describeAttention, describeHints, describeUnchecked } from './attention.ts';
 import { copiesIn } from './copies.ts';
@@ -65,7 +66,7 @@ function membersIn({ members, wanted, version, leader, unseen }: Overview): stri
     version && `OpenBao ${version}`,
     leader === undefined ? 'no leader' : `leader ${leader}`,
   ];
-  const isPlain = ready === all && members.every((member) => member.version === version);
+  const isPlain = ready === all && members.every((member) => member.version === version && !member.leaving);
   return [
     summary.filter(Boolean).join(', '),
     ...(isPlain ? [] : members.map((member) => memberLine(member, version))),
@@ -86,16 +87,18 @@ function sealStateOf({
 
 function memberLine(member: ShownMember, common: string | undefined): string {
   const { pod, ready, active, sealed, version, waitingReason } = member;
-  const state = sealed === true ? sealStateOf(member) : ready ? 'ready' : 'not ready';
+  const state = absenceOf(member) ?? (sealed === true ? sealStateOf(member) : ready ? 'ready' : 'not ready');
   const parts = [state, active && 'leader', version !== common && version, !ready && waitingReason];
   return `${pod}: ${parts.filter(Boolean).join(', ')}`;
 }
 
 function sealIn({ seal, members, unseen }: Overview): string {
   if (unseen.includes('pods')) return seal;
-  if (members.length === 0) return `${seal}; no member runs`;
+  if (members.every(({ leaving }) => leaving)) return `${seal}; no member runs`;
+  // A member seals itself when it stops.
+  const staying = members.filter(({ leaving }) => !leaving);
   const exceptions = (['sealed', UNOPENED, 'not known yet'] as const).flatMap((state) => {
-    const pods = members.filter((member) => sealStateOf(member) === state).map(({ pod }) => pod);
+    const pods = staying.filter((member) => sealStateOf(member) === state).map(({ pod }) => pod);
     return pods.length === 0 ? [] : [`${state}: ${pods.join(', ')}`];
   });
   return exceptions.length === 0 ? `${seal}, unsealed` : [seal, ...exceptions].join('; ');

@@ -49,6 +49,11 @@ export function isOwnedBy({ metadata }: Stored<KubeObject>, owner: Stored<KubeOb
   return metadata.ownerReferences?.some(({ uid }) => uid === owner.metadata.uid) === true;
 }
 
+/** Whether another object is the controller of one. */
+export function isControlledBy({ metadata }: Stored<KubeObject>, owner: Stored<KubeObject>): boolean {
+  return metadata.ownerReferences?.find(({ controller }) => controller)?.uid === owner.metadata.uid;
+}
+
 /** Whether the deletion of an object has begun. */
 export function isTerminating({ metadata }: Stored<KubeObject>): boolean {
   return metadata.deletionTimestamp !== undefined;

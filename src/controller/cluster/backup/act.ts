@@ -71,6 +71,8 @@ async function perform(ctx: ClusterContext, step: Step): Promise<unknown> {
       return resumeJob(ctx, step.job);
     case 'suspendJob':
       return suspendJob(ctx, step.job);
+    case 'handOverJob':
+      return handOverJob(ctx, step.job);
     case 'deleteJob':
       return client.delete(Job, step.job.metadata, { uid: step.job.metadata.uid }, signal);
     case 'endSidecars':
@@ -97,6 +99,14 @@ function performOnPod(
 
 async function suspendJob({ operator, signal }: ClusterContext, job: Stored<Job>): Promise<void> {
   operator.jobs.learn(await operator.client.patch(Job, job.metadata, SUSPEND, signal));
+}
+
+async function handOverJob({ operator, signal }: ClusterContext, { metadata }: Stored<Job>): Promise<void> {
+  const ownerReferences = metadata.ownerReferences?.map((owner) =>
+    owner.kind === CronJob.kind ? { ...owner, controller: true } : owner,
+  );
+  const patch = { metadata: { uid: metadata.uid, ownerReferences } };
+  operator.jobs.learn(await operator.client.patch(Job, metadata, patch, signal));
 }
 
 /** The CronJob is read now, since this reconcile may have just changed its template. */

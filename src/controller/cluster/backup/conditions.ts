@@ -173,8 +173,8 @@ export function retentionFinding(
   if (retentionHeld === undefined || retentionHeld.backup === accepted) {
     const message =
       retentionHeld === undefined
-        ? 'old backups are deleted according to spec.backup.retention'
-        : `${retentionHeld.backup} was accepted: the next backup deletes old ones according to spec.backup.retention`;
+        ? 'no backup waits to be accepted'
+        : `${retentionHeld.backup} was accepted: from the next backup on, only spec.backup.retention decides what is kept`;
     return lastSuccess === undefined ? [] : [{ type, status: 'False', reason: 'NotHeld', message }];
   }
   const { reason, message, backup, lastGood } = retentionHeld;

@@ -7,7 +7,7 @@ import { updateHistory, type History } from './history.ts';
 import { planInventory } from './inventory.ts';
 import type { ObservedBackups } from './observe.ts';
 import { addRehearsals, planRehearsals } from './rehearsals.ts';
-import { outdatedSteps, outlivedSteps } from './stale-jobs.ts';
+import { handOverSteps, outdatedSteps, outlivedSteps } from './stale-jobs.ts';
 import { cleanUpSteps, resumeSteps, type Step } from './steps.ts';
 
 /** What the plan for backups needs to know about the cluster. */
@@ -53,6 +53,7 @@ export function planBackups(ctx: ReadContext, observed: ObservedBackups, facts: 
         : [{ action: 'stopRetention' } as const]),
       ...(backupsSuspended ? [] : [...resumeCronJob, ...resumeSteps(observed.jobs)]),
       ...cleanUpSteps(ctx, [...observed.backups, ...observed.inventories]),
+      ...handOverSteps([...observed.backups, ...observed.rehearsals]),
       ...outdatedSteps(ctx, 'backup', observed.backups),
       ...outlivedSteps(ctx, observed.backups, history.status.lastSuccess?.time),
       ...(backupsSuspended || isClosed ? [] : inventory.steps),

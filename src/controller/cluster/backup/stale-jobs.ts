@@ -1,3 +1,4 @@
+import { isTrue } from '../../../kube/conditions.ts';
 import { CronJob } from '../../../kube/kinds.ts';
 import { digestOf } from '../../../model/seal-keys.ts';
 import { isCounted, isStuck, type Run } from '../../model/backup-runs.ts';
@@ -41,6 +42,15 @@ export function outlivedSteps(ctx: ReadContext, runs: readonly Run[], lastSucces
         outcome?.succeeded === false && outcome.ended.getTime() < limit && isCounted(ctx, outcome),
     )
     .map(({ job }) => ({ action: 'deleteJob', job }));
+}
+
+/** Makes its CronJob the controller of each Job that has ended, so that the limits of its history apply. See {@link jobFromCronJob}. */
+export function handOverSteps(runs: readonly Run[]): Step[] {
+  return runs
+    .filter(isOfCronJob)
+    .filter(({ job }) => !job.metadata.ownerReferences?.some(({ controller }) => controller))
+    .filter(({ job }) => ['Complete', 'Failed'].some((type) => isTrue(job.status?.conditions, type)))
+    .map(({ job }) => ({ action: 'handOverJob', job }));
 }
 
 /** Upgrades, restores and rotations have their own Jobs, and decide about them. */

@@ -8,7 +8,7 @@ import type { ReadContext } from '../../model/context.ts';
 /** One change that a plan for backups or rehearsals requests. `act.ts` performs it. */
 export type Step =
   | { readonly action: 'resumeBackupCronJob' | 'suspendRehearsalCronJob' | 'stopRetention' }
-  | { readonly action: 'resumeJob' | 'suspendJob' | 'deleteJob'; readonly job: Stored<Job> }
+  | { readonly action: 'resumeJob' | 'suspendJob' | 'handOverJob' | 'deleteJob'; readonly job: Stored<Job> }
   | { readonly action: 'endSidecars'; readonly run: Run }
   | { readonly action: 'forceDeletePod' | 'permitPod'; readonly pod: Stored<Pod> }
   | { readonly action: 'startRun'; readonly from: 'backup' | 'rehearsal'; readonly name: string }

@@ -98,6 +98,19 @@ export const CRON_JOBS: Scenarios = {
     expect(await stage.client.get(Job, scheduled)).toBeDefined();
   },
 
+  async 'a Job counts for the history only once the CronJob controls it'(stage) {
+    const { cronJob } = await Schedule.create(stage, { successfulJobsHistoryLimit: 0 });
+    const manual = stage.named('manual');
+    await stage.client.create(Job, {
+      metadata: { ...manual, ownerReferences: [{ ...controllerReference(cronJob), controller: false }] },
+      spec: jobOf(stage, podSpec({ exit: 0 })).spec,
+    });
+    await stage.untilIs(Job, manual, ({ status }) => status?.completionTime !== undefined);
+    await stage.idle();
+    await stage.client.patch(Job, manual, { metadata: { ownerReferences: [controllerReference(cronJob)] } });
+    await stage.untilGone(Job, manual);
+  },
+
   async 'no run starts while a CronJob is suspended, or after its starting deadline'(stage) {
     const schedule = await Schedule.create(stage, { startingDeadlineSeconds: 3 * 3_600 });
     await schedule.miss(5);

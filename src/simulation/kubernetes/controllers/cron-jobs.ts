@@ -3,7 +3,7 @@ import { controllerReference } from '../../../kube/apply.ts';
 import { CronJob, Job } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import type { ApiServer } from '../api-server.ts';
-import { isOwnedBy, isTerminating, timestamp } from '../objects.ts';
+import { isControlledBy, isTerminating, timestamp } from '../objects.ts';
 import type { ControllerContext } from './context.ts';
 import { endOf } from './jobs.ts';
 
@@ -15,7 +15,9 @@ export function syncCronJobs(context: ControllerContext): void {
   const { api } = context;
   for (const cronJob of api.list(CronJob).filter((one) => !isTerminating(one))) {
     const { metadata, spec } = cronJob;
-    const jobs = api.list(Job, { namespace: metadata.namespace }).filter((job) => isOwnedBy(job, cronJob));
+    const jobs = api
+      .list(Job, { namespace: metadata.namespace })
+      .filter((job) => isControlledBy(job, cronJob));
     keepLast(api, jobs, 'Complete', spec.successfulJobsHistoryLimit ?? 3);
     keepLast(api, jobs, 'Failed', spec.failedJobsHistoryLimit ?? 1);
     // Jobs that a person has created from it do not count.

@@ -1,0 +1,41 @@
+import type { ClusterSpec } from '../../api/cluster/spec.ts';
+import { selectorOf, ZONE, type ClusterNames } from '../../model/names.ts';
+
+/** As much as the operator's Jobs request. Without any, a busy node starves the leader until it loses its elections. */
+const CPU_REQUEST = '100m';
+
+const NODE = 'kubernetes.io/hostname';
+
+/**
+ * The resources and affinity of members: those of the spec, or the defaults.
+ * @param predatesDefaults whether the members are from a release that requested no CPU and knew no zones
+ */
+export function memberPlacement(
+  names: ClusterNames,
+  { resources, affinity }: ClusterSpec,
+  predatesDefaults: boolean,
+): Pick<ClusterSpec, 'resources' | 'affinity'> {
+  return predatesDefaults
+    ? { resources, affinity: affinity ?? apart(names, [NODE]) }
+    : { resources: withCpu(resources), affinity: affinity ?? apart(names, [NODE, ZONE]) };
+}
+
+/** Kubernetes takes a limit for the request too. */
+function withCpu(resources: ClusterSpec['resources']): ClusterSpec['resources'] {
+  const { requests, limits } = (resources ?? {}) as Partial<Record<string, { readonly cpu?: unknown }>>;
+  const isSet = requests?.cpu !== undefined || limits?.cpu !== undefined;
+  return isSet ? resources : { ...resources, requests: { ...requests, cpu: CPU_REQUEST } };
+}
+
+/** Only preferred: a requirement would keep three members from starting on fewer nodes or zones. */
+function apart(names: ClusterNames, topologyKeys: readonly string[]): ClusterSpec['affinity'] {
+  const labelSelector = { matchLabels: selectorOf(names.cluster, 'server') };
+  return {
+    podAntiAffinity: {
+      preferredDuringSchedulingIgnoredDuringExecution: topologyKeys.map((topologyKey) => ({
+        weight: 100,
+        podAffinityTerm: { labelSelector, topologyKey },
+      })),
+    },
+  };
+}
