@@ -1,6 +1,6 @@
 /**
- * A real Kubernetes cluster of one node, in a container: `node scripts/kind.ts up`, `down` and `status`.
- * `up --plan` only prints what it would do, and why.
+ * A real Kubernetes cluster in containers: `node scripts/kind.ts up`, `down` and `status`.
+ * `up --plan` only prints what it would do, and why. With NODES=3 it is a second cluster, with three workers.
  */
 import { dirname } from 'node:path';
 import { IMAGES } from '../emulators/images.ts';
@@ -10,7 +10,14 @@ import { APP_IMAGES, buildAppImages } from './app-images.ts';
 import { findEngine } from './engine.ts';
 import { ensureImages, planImages } from './images.ts';
 import { JOBS } from './images/jobs.ts';
-import { clusterOf, createCluster, deleteCluster, isHealthy, type Cluster } from './kind/cluster.ts';
+import {
+  clusterOf,
+  createCluster,
+  deleteCluster,
+  isHealthy,
+  type Cluster,
+  type Layout,
+} from './kind/cluster.ts';
 import { ensureTools, findTools } from './kind/tools.ts';
 import { step } from './progress.ts';
 import { run } from './run.ts';
@@ -18,15 +25,21 @@ import { script } from './script.ts';
 
 export type { Cluster };
 
-/** The name of the test cluster. kind reads the same variable. */
-const NAME = process.env.KIND_CLUSTER_NAME || 'openbao-operator';
+/** The cluster that the environment names. kind reads KIND_CLUSTER_NAME too. */
+function chosenLayout(): Layout {
+  const name = process.env.KIND_CLUSTER_NAME || 'openbao-operator';
+  const nodes = process.env.NODES || '1';
+  if (nodes === '1') return { name, workers: 0 };
+  if (nodes === '3') return { name: `${name}-three`, workers: 3 };
+  throw new Error(`NODES is ${nodes}. Set it to 1 or 3, or leave it out.`);
+}
 
 /** Returns the running cluster, or creates it, pulling or building what it needs. Clusters with different names can coexist. */
-export async function ensureCluster({ name = NAME }: { readonly name?: string } = {}): Promise<Cluster> {
+export async function ensureCluster(layout = chosenLayout()): Promise<Cluster> {
   await ensureImages(['kindNode']);
-  const cluster = clusterOf(name, await ensureTools());
+  const cluster = clusterOf(layout, await ensureTools());
   if (!(await isHealthy(cluster))) {
-    await step(`Create the cluster ${name}`, (at) => createCluster(cluster, at));
+    await step(`Create the cluster ${cluster.name}`, (at) => createCluster(cluster, at));
   }
   return cluster;
 }
@@ -61,15 +74,18 @@ async function plan(): Promise<void> {
   print(
     `kind, kubectl, helm  ${there ? 'keep: they are there' : 'get: they are not there in these versions'}`,
   );
-  const healthy = there && (await isHealthy(clusterOf(NAME, tools)));
-  print(`cluster ${NAME}  ${healthy ? 'keep: it runs' : 'create: there is none, or it is not healthy'}`);
+  const cluster = clusterOf(chosenLayout(), tools);
+  const healthy = there && (await isHealthy(cluster));
+  print(
+    `cluster ${cluster.name}  ${healthy ? 'keep: it runs' : 'create: there is none, or it is not healthy'}`,
+  );
 }
 
 async function status(): Promise<void> {
   const { tools, there } = findTools();
-  const cluster = clusterOf(NAME, tools);
+  const cluster = clusterOf(chosenLayout(), tools);
   if (!there || !(await findEngine()) || !(await isHealthy(cluster))) {
-    print(`No cluster ${NAME} runs. \`make kind-up\` creates it.`);
+    print(`No cluster ${cluster.name} runs. \`make kind-up\` creates it.`);
     process.exitCode = 1;
     return;
   }
@@ -86,7 +102,7 @@ function printUsage({ kubeconfig, kubectl }: Cluster): void {
 
 async function down(): Promise<void> {
   const { tools } = findTools();
-  if (await findEngine()) await deleteCluster(clusterOf(NAME, tools));
+  if (await findEngine()) await deleteCluster(clusterOf(chosenLayout(), tools));
 }
 
 function print(line: string): void {

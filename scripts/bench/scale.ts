@@ -205,7 +205,8 @@ async function main([count = '200']: readonly string[]): Promise<void> {
   await ensureEngine();
   if (process.env.OPERATOR_IMAGE === undefined) await buildAppImages();
   await using cleanUp = new AsyncDisposableStack();
-  const own = process.env.KUBECONFIG === undefined ? await ensureCluster({ name: CLUSTER }) : undefined;
+  const own =
+    process.env.KUBECONFIG === undefined ? await ensureCluster({ name: CLUSTER, workers: 0 }) : undefined;
   if (own !== undefined) cleanUp.defer(() => deleteCluster(own));
   const KUBECONFIG = own?.kubeconfig ?? process.env.KUBECONFIG;
   const connection = await connect({ KUBECONFIG });

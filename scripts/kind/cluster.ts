@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { access, mkdir, rm } from 'node:fs/promises';
+import { access, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { IMAGES } from '../../emulators/images.ts';
 import { VERSIONS } from '../../emulators/versions.ts';
@@ -15,32 +15,55 @@ const TIMEOUT = '--timeout=300s';
 /** The clusters' own Docker network, so that its removal takes nothing from clusters of others. */
 const NETWORK = 'openbao-operator-kind';
 
-/** A cluster of one node, and the programs to work with it. */
+/** The label of the node with the control plane, and the key of its taint where there are workers. */
+export const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
+
+/** Which cluster is meant. */
+export interface Layout {
+  readonly name: string;
+  /** Nodes besides that of the control plane, each in its own zone. Without any, pods run on that one. */
+  readonly workers: number;
+}
+
+/** A cluster, and the programs to work with it. */
 export interface Cluster extends Tools {
   readonly name: string;
+  /** Names of its nodes, which are also those of their containers. The control plane is first. */
+  readonly nodes: readonly string[];
   /** Path of the file that lets kubectl, helm and libraries in, as cluster-admin. */
   readonly kubeconfig: string;
-  /** Copies images from the Docker engine to the node, unless they are there, so that pods find them without a registry. */
+  /** Copies images from the Docker engine to the nodes, unless they are there, so that pods find them without a registry. */
   readonly loadImage: (...names: string[]) => Promise<void>;
-  /** Loads an image of OpenBao, and names it on the node as the operator names that version. */
+  /** Gives a loaded image a further name. */
+  readonly tagImage: (image: string, name: string) => Promise<void>;
+  /** Loads an image of OpenBao, and names it as the operator names that version. */
   readonly loadOpenBao: (key: keyof typeof VERSIONS) => Promise<void>;
 }
 
-/** The cluster of this name, whether it runs or not. */
-export function clusterOf(name: string, tools: Tools): Cluster {
-  const node = `${name}-control-plane`;
+/** The cluster with this layout, whether it runs or not. */
+export function clusterOf({ name, workers }: Layout, tools: Tools): Cluster {
+  // kind gives the first worker no number.
+  const roles = Array.from({ length: workers }, (_, index) => `worker${index === 0 ? '' : index + 1}`);
+  const nodes = ['control-plane', ...roles].map((role) => `${name}-${role}`);
   const loadImage = async (...names: string[]): Promise<void> => {
-    const missing = await notOn(node, names);
-    if (missing.length > 0) await importImages(node, missing);
+    for (const node of nodes) {
+      const missing = await notOn(node, names);
+      if (missing.length > 0) await importImages(node, missing);
+    }
+  };
+  const tagImage = async (image: string, further: string): Promise<void> => {
+    for (const node of nodes) await tagOn(node, image, further);
   };
   return {
     ...tools,
     name,
+    nodes,
     kubeconfig: join(clustersFolder(), name, 'kubeconfig'),
     loadImage,
+    tagImage,
     loadOpenBao: async (key) => {
       await loadImage(IMAGES[key]);
-      await tagImage(node, IMAGES[key], `openbao/openbao:${VERSIONS[key]}`);
+      await tagImage(IMAGES[key], `openbao/openbao:${VERSIONS[key]}`);
     },
   };
 }
@@ -57,8 +80,7 @@ async function importImages(node: string, names: readonly string[]): Promise<voi
   await run('bash', ['-o', 'pipefail', '-c', pipe, 'bash', node, onNode, ...names]);
 }
 
-/** Gives an image on a node a further name. */
-export async function tagImage(node: string, image: string, name: string): Promise<void> {
+async function tagOn(node: string, image: string, name: string): Promise<void> {
   const [from, to] = [image, name].map(fullName);
   if (from === undefined || to === undefined || from === to) return;
   await run('docker', [
@@ -85,15 +107,15 @@ async function notOn(node: string, names: readonly string[]): Promise<string[]> 
   });
 }
 
-/** Whether a cluster was fully created, responds, and runs the current node image. */
-export async function isHealthy({ name, kubeconfig, kubectl }: Cluster): Promise<boolean> {
+/** Whether a cluster was fully created, responds, and runs the current node image on all its nodes. */
+export async function isHealthy({ nodes, kubeconfig, kubectl }: Cluster): Promise<boolean> {
   const inspect = (...what: string[]): Promise<string> => run('docker', what);
   try {
     // kind writes it last.
     await access(kubeconfig);
-    const running = await inspect('container', 'inspect', '--format={{.Image}}', `${name}-control-plane`);
+    const running = await inspect('container', 'inspect', '--format={{.Image}} {{.State.Status}}', ...nodes);
     const current = await inspect('image', 'inspect', '--format={{.Id}}', IMAGES.kindNode);
-    if (running !== current) return false;
+    if (running.split('\n').some((node) => node !== `${current} running`)) return false;
     await run(kubectl, [`--kubeconfig=${kubeconfig}`, '--request-timeout=60s', 'get', '--raw=/readyz']);
     return true;
   } catch (error) {
@@ -107,24 +129,48 @@ export async function isHealthy({ name, kubeconfig, kubectl }: Cluster): Promise
  * @param at receives the progress
  */
 export async function createCluster(cluster: Cluster, at: (text: string) => void): Promise<void> {
-  const { name, kind, kubeconfig } = cluster;
+  const { name, nodes, kind, kubeconfig } = cluster;
   await deleteCluster(cluster);
   await mkdir(dirname(kubeconfig), { recursive: true });
   const options = [`--name=${name}`, `--image=${IMAGES.kindNode}`, `--kubeconfig=${kubeconfig}`];
-  options.push(`--config=${join(import.meta.dirname, 'cluster.yaml')}`);
+  options.push(`--config=${await writeConfiguration(cluster)}`);
   // Without --retain, a kind left over from an interrupted run would remove the new cluster when it fails.
   await run(kind, ['create', 'cluster', '--retain', ...options], {
     env: { KIND_EXPERIMENTAL_DOCKER_NETWORK: NETWORK },
     onLine: at,
   });
-  // The node runs dozens of pods, and would get as much of a busy processor as any single container. Not every engine can set this.
-  await succeeds('docker', 'update', '--cpu-shares=4096', `${name}-control-plane`);
+  // A node runs dozens of pods, and would get as much of a busy processor as any single container. Not every engine can set this.
+  await succeeds('docker', 'update', '--cpu-shares=4096', ...nodes);
+  if (nodes.length > 1) await keepSystemOnControlPlane(cluster);
   const kubectl = (...args: string[]): Promise<string> =>
     run(cluster.kubectl, [`--kubeconfig=${kubeconfig}`, ...args, TIMEOUT], { onLine: at });
   await kubectl('wait', '--for=condition=Ready', 'node', '--all');
   await kubectl('rollout', 'status', '--namespace=kube-system', 'deployment/coredns');
   // Until then pods are refused.
   await kubectl('wait', '--for=create', 'serviceaccount/default');
+}
+
+/** Writes kind's configuration with the nodes of a cluster, and returns its path. */
+async function writeConfiguration({ nodes, kubeconfig }: Cluster): Promise<string> {
+  const list = nodes.map((_, index) =>
+    index === 0
+      ? { role: 'control-plane' }
+      : { role: 'worker', labels: { 'topology.kubernetes.io/zone': `zone-${index}` } },
+  );
+  const path = join(dirname(kubeconfig), 'cluster.yaml');
+  const common = await readFile(join(import.meta.dirname, 'cluster.yaml'), 'utf8');
+  await writeFile(path, `${common}nodes: ${JSON.stringify(list)}\n`);
+  return path;
+}
+
+/** Tests stop workers, which must take neither DNS nor the provisioner of volumes with them. */
+async function keepSystemOnControlPlane({ kubectl, kubeconfig }: Cluster): Promise<void> {
+  const access = `--kubeconfig=${kubeconfig}`;
+  const input = await run(kubectl, [access, 'get', 'deployments', '--all-namespaces', '--output=json']);
+  const patch = JSON.stringify({ spec: { template: { spec: { nodeSelector: { [CONTROL_PLANE]: '' } } } } });
+  const { items } = JSON.parse(input) as { items: { metadata: { namespace: string; name: string } }[] };
+  for (const { namespace, name } of items.map(({ metadata }) => metadata))
+    await run(kubectl, [access, `--namespace=${namespace}`, 'patch', 'deployment', name, `--patch=${patch}`]);
 }
 
 /** Removes what there is of a cluster, finished or not. Harmless when there is nothing. */

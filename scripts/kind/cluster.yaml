@@ -1,4 +1,4 @@
-# A cluster that is thrown away needs no durable etcd, and one node needs no elections. Both cost processor time that tests lack.
+# A cluster that is thrown away needs no durable etcd, and one control plane needs no elections. Both cost processor time that tests lack.
 apiVersion: kind.x-k8s.io/v1alpha4
 kind: Cluster
 kubeadmConfigPatches:

@@ -58,7 +58,7 @@ test('an upgrade succeeds although the operator is killed in each phase, and the
 
 test('a blue/green upgrade succeeds although the operator is killed in each phase', async () => {
   const version = laterVersion(1);
-  const image = await nameRelease(space(), version);
+  const image = await nameRelease(version);
   await bao().change({ image, upgrade: { preUpgradeSnapshot: true, strategy: 'BlueGreen' } });
   await upgradeWithKills(['Snapshot', 'Joining', 'TakingOver']);
   await untilCondition(space(), 'bao', { type: 'Upgraded', status: 'True' });

@@ -1,9 +1,8 @@
 import { IMAGES } from '../../../emulators/images.ts';
-import { tagImage } from '../../../scripts/kind/cluster.ts';
+import { ensureCluster } from '../../../scripts/kind.ts';
 import { run } from '../../../scripts/run.ts';
-import { Pod } from '../../../src/kube/kinds.ts';
+import type { Pod } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
-import type { NamespaceAccess } from './access.ts';
 
 /** Runs a program on a node of the cluster, as root: a node of kind is a container of the same name. */
 export function onNode(node: string, ...command: readonly string[]): Promise<string> {
@@ -28,13 +27,10 @@ export async function killProgram(pod: Stored<Pod>): Promise<void> {
 
 /**
  * Tags the newest OpenBao image as a later release, so that clusters can be upgraded once more.
- * @param space has a pod on the node that needs the image
  * @returns its image
  */
-export async function nameRelease(space: NamespaceAccess, version: string): Promise<string> {
-  const [pod] = await space.client.list(Pod, { namespace: space.name });
-  if (pod === undefined) throw new Error(`${space.name} has no pod, and so no node`);
+export async function nameRelease(version: string): Promise<string> {
   const image = `docker.io/openbao/openbao:${version}`;
-  await tagImage(nodeOf(pod), IMAGES.nextOpenbao, image);
+  await (await ensureCluster()).tagImage(IMAGES.nextOpenbao, image);
   return image;
 }

@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import { VERSIONS } from '../../../emulators/versions.ts';
 import { APP_IMAGES, appImages, type AppImages } from '../../../scripts/app-images.ts';
 import { ensureCluster } from '../../../scripts/kind.ts';
-import { tagImage } from '../../../scripts/kind/cluster.ts';
 import { run } from '../../../scripts/run.ts';
 import { messageOf } from '../../../src/base/failure.ts';
 import { retry } from '../../../src/base/time.ts';
@@ -42,7 +41,7 @@ export async function loadReleasedExecutor(release: Release): Promise<void> {
   const { 'backup-executor': built } = await ensureReleasedImages(release);
   const cluster = await ensureCluster();
   await cluster.loadImage(built);
-  await tagImage(`${cluster.name}-control-plane`, built, appImages(`v${release.version}`)['backup-executor']);
+  await cluster.tagImage(built, appImages(`v${release.version}`)['backup-executor']);
 }
 
 async function installChart(chart: string, images: AppImages, values: readonly string[]): Promise<void> {

@@ -17,7 +17,7 @@ describe.each(PROVIDERS)('with a bucket at %s', (provider) => {
     const bucket = await store().newBucket();
     await space().apply(store().secret(provider));
     const target = { ...store().target(bucket), credentialsSecretRef: { name: provider } };
-    const image = await nameRelease(space(), laterVersion(1 + PROVIDERS.indexOf(provider)));
+    const image = await nameRelease(laterVersion(1 + PROVIDERS.indexOf(provider)));
     // All of it in one write, and without what the provider before has left.
     const nothing = { endpoint: null, usePathStyle: null, azure: null, gcs: null };
     const backup = { jwtAuthRole: 'backup', target: { ...nothing, ...target } };

@@ -8,7 +8,7 @@ RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/speed \
  && rm -r /var/cache/apt/* /var/lib/apt/lists/*
 # images/base/files of the kind module, as Go has fetched it
 COPY kind/ /
-COPY pod-network.json /etc/cni/net.d/10-pods.conflist
+COPY pod-network.sh /usr/local/bin/pod-network
 COPY pod-network.yaml /kind/manifests/default-cni.yaml
 COPY storage.yaml /kind/manifests/default-storage.yaml
 COPY kubeadm kubectl kubelet volume-provisioner /usr/bin/

@@ -28,12 +28,22 @@ UMask=0000
 [Install]
 WantedBy=multi-user.target
 END
+cat >/etc/systemd/system/pod-network.service <<END
+[Unit]
+StartLimitIntervalSec=0
+[Service]
+ExecStart=/usr/local/bin/pod-network
+Restart=always
+RestartSec=1
+[Install]
+WantedBy=multi-user.target
+END
 # One rule for all pods: the network plugin would run iptables twenty times for each.
 cat >/etc/systemd/system/kubelet.service.d/13-masquerade.conf <<'END'
 [Service]
 ExecStartPre=/bin/sh -c 'for op in -C -A; do iptables -t nat $$op POSTROUTING -s 10.244.0.0/16 ! -d 10.244.0.0/16 -j MASQUERADE && break; done'
 END
-systemctl enable kubelet.service containerd.service undo-mount-hacks.service volume-provisioner.service
+systemctl enable kubelet.service containerd.service undo-mount-hacks.service volume-provisioner.service pod-network.service
 systemctl mask systemd-binfmt.service
 
 # The node shares its cores with the tests. On a second thread, idle Go programs spend much of their time looking for work.

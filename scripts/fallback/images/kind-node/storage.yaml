@@ -9,3 +9,13 @@ metadata:
 provisioner: kind-node/folder
 volumeBindingMode: WaitForFirstConsumer
 reclaimPolicy: Delete
+---
+# Each node provisions its own volumes, with the identity of its kubelet.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: volume-provisioner
+roleRef:
+  { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: 'system:persistent-volume-provisioner' }
+subjects:
+  - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: 'system:nodes' }
