@@ -17,7 +17,7 @@ $(PACKAGES): package-lock.json
 	@npm ci >&2
 	@touch $@
 
-.PHONY: changed check lint-workflows unit integration test e2e long-files
+.PHONY: changed check lint-workflows unit integration test e2e e2e-nodes long-files
 changed: $(PACKAGES) ## Before a commit: types, lint, format and the tests without servers, for what differs from SINCE=HEAD
 	@node scripts/changed.ts --since="$${SINCE:-HEAD}" --long="$${LONG:-all}"
 check: $(PACKAGES) ## Types, lint and format
@@ -35,6 +35,9 @@ test: $(PACKAGES) ## Unit tests, simulation and integration tests without the lo
 e2e: $(PACKAGES) ## End-to-end tests in a Kubernetes cluster; SHARD=1/4 runs a quarter, KEEP=1 leaves what they made
 	$(WITH_OPENBAO) scripts/requirements.ts e2e
 	$(WITH_OPENBAO) scripts/run-tests.ts $(TIERS) --shard "$$SHARD" $(call selected,all)
+e2e-nodes: $(PACKAGES) ## End-to-end tests in which nodes die, are cut off and are drained, in a cluster with three workers
+	$(WITH_OPENBAO) scripts/requirements.ts e2e
+	$(WITH_OPENBAO) scripts/run-tests.ts nodes $(call selected,all)
 long-files: $(PACKAGES) ## Lists the long test files of today's turn; LONG=1 to 4, or all, those of others
 	@node scripts/long-files.ts "$${LONG:-today}"
 
@@ -76,7 +79,7 @@ engine-stop: $(PACKAGES) ## Ends the private engine of scripts/fallback, if one 
 	@node scripts/engine.ts stop
 
 .PHONY: kind-up kind-down kind-status kind-plan
-kind-up: $(PACKAGES) ## Creates a Kubernetes cluster, with kubectl and helm, and says how to use it
+kind-up: $(PACKAGES) ## Creates a Kubernetes cluster, with kubectl and helm, and says how to use it; NODES=3 one with three workers
 	@$(WITH_OPENBAO) scripts/kind.ts up
 kind-down: $(PACKAGES) ## Removes that cluster; what it was made of stays
 	@node scripts/kind.ts down

@@ -62,9 +62,16 @@ export default {
     {
       ...inCluster,
       displayName: 'e2e',
-      testPathIgnorePatterns: ['/node_modules/', '<rootDir>/integration/e2e/disruption/'],
+      testPathIgnorePatterns: ['/node_modules/', '<rootDir>/integration/e2e/(disruption|nodes)/'],
     },
     // What these do, such as a restart of the API server, would be felt by all others.
     { ...inCluster, displayName: 'disruption', roots: ['<rootDir>/integration/e2e/disruption'] },
+    // These stop and cut off nodes, in a cluster of their own.
+    {
+      ...inCluster,
+      displayName: 'nodes',
+      roots: ['<rootDir>/integration/e2e/nodes'],
+      globalSetup: '<rootDir>/integration/e2e/nodes/setup.mts',
+    },
   ],
 };

@@ -107,6 +107,10 @@ RESCUE-3: A rescue that is interrupted after any write is finished by running it
 RESCUE-4: A rescue keeps a copy of the survivor's data, and leaves no peers.json with a running server.
 RESCUE-5: The manual's commands recover the quorum of servers without the operator.
 RESCUE-6: A member that gets a volume from before a rescue is stopped and reported, and no volume is deleted.
+NODE-1: While a majority of members lives, no acknowledged write is lost to a dead node, a partition or a drain.
+NODE-2: A member on a dead node delays no backup, and a scheduled backup that dies with its node is repeated.
+NODE-3: A drain takes one member at a time, and waits while another one is down.
+NODE-4: After the loss of two nodes, rescue continues from the survivor, and nodes that return during or after it do no harm.
 KEYFILE-1: seal-key save writes all keys, refuses keys that the data is known not to open with, and never overwrites a file.
 KEYFILE-2: seal-key load refuses a key that the data does not need, loses no key of the Secret even if it is interrupted, and is harmless twice.
 KEYFILE-3: A key file is read as people save it, or is refused without showing a key.

@@ -22,8 +22,8 @@ import { watchTree } from './release/watch-tree.ts';
 import { run } from './run.ts';
 import { script } from './script.ts';
 
-/** The tiers of jest.config.js. The one that disturbs all others comes last. */
-const TIERS = ['unit', 'simulation', 'integration', 'e2e', 'disruption'];
+/** The tiers of jest.config.js. Those that disturb all others come last. */
+const TIERS = ['unit', 'simulation', 'integration', 'e2e', 'disruption', 'nodes'];
 
 /**
  * Runs all tests: one without a promise may show a fault too.

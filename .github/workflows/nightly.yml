@@ -36,3 +36,21 @@ jobs:
       image: openbao/openbao:2.7.2
       integration-image: ${{ needs.find.outputs.image }}
       next-image: ${{ needs.find.outputs.image }}
+
+  nodes:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+        with:
+          free-disk: 'true'
+      - run: make e2e-nodes
+      - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        if: always()
+        with:
+          name: nodes
+          path: test-results
+          overwrite: true

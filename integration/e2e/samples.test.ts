@@ -4,7 +4,6 @@ import { expect, test } from '@jest/globals';
 import { shellIn } from '../../scripts/demo/story.ts';
 import { ensureCluster } from '../../scripts/kind.ts';
 import { shared } from '../servers/shared.ts';
-import { DEFAULT_CPU_SHARE } from './harness/cpu-share.ts';
 import { TestNamespace } from './harness/namespace.ts';
 
 const DOCS = join(import.meta.dirname, '../../docs');
@@ -20,7 +19,6 @@ test('the commands of the README end with a secret that was read from a restored
   const steps = readme.slice(readme.indexOf('Start a store for tests')).split('\n## ')[0] ?? '';
   const blocks = [...steps.matchAll(/^```sh\n([^]*?)^```$/gm)].map(([, block]) => block);
   expect(blocks).toHaveLength(2);
-  await space().applyText(DEFAULT_CPU_SHARE);
   await using shell = await shellIn(await ensureCluster(), space().name);
   expect(await shell(['set -e', ...blocks].join('\n'))).toMatch(/\nhello from the backup$/);
   // The restored data contains the operator's login for the cluster `bao`.

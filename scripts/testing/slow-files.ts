@@ -130,4 +130,10 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/disruption/kubernetes-lost.test.ts': 4,
   'integration/e2e/disruption/restart.test.ts': 3,
   'integration/e2e/disruption/audience.test.ts': 1,
+
+  'integration/e2e/nodes/backup.test.ts': 'gate',
+  'integration/e2e/nodes/quorum.test.ts': 'gate',
+  'integration/e2e/nodes/dead-node.test.ts': 'gate',
+  'integration/e2e/nodes/partition.test.ts': 'gate',
+  'integration/e2e/nodes/drain.test.ts': 'gate',
 };

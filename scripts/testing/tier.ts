@@ -32,6 +32,7 @@ const CONCURRENCY: Readonly<Record<string, readonly string[]>> = {
   e2e: ['--maxWorkers=4'],
   // What one file of these does to the whole cluster would be felt by another.
   disruption: ['--runInBand'],
+  nodes: ['--runInBand'],
 };
 
 /** @throws unless the shard is empty or like `1/4` */

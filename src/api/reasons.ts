@@ -120,6 +120,8 @@ export const CLUSTER_CONDITIONS = {
       Joined: 'They are.',
       AwaitingVote:
         'A new member has no vote yet (`Unknown`), which takes 10 to 20 seconds. Until then the cluster is not `Ready`.',
+      Behind:
+        'A member is ready, and lacks the data of the leader (`Unknown`). It is catching up, or [cut off](../nodes.md). The cluster is not `Ready`.',
       NotJoined:
         'A member was removed from the Raft cluster and is running again with stale data. Delete its volume and pod.',
     },

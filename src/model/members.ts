@@ -3,7 +3,7 @@ import type { Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { isPartOf, memberNames, type ClusterNames } from './names.ts';
 import { hasOnlyOwnGate } from './permit.ts';
-import { GROUP, imageIn, PATHS, SERVER, USER } from './server-pod.ts';
+import { ACTIVE, GROUP, imageIn, PATHS, SERVER, USER } from './server-pod.ts';
 
 type ContainerStatus = NonNullable<NonNullable<Pod['status']>['containerStatuses']>[number];
 
@@ -19,7 +19,7 @@ export interface Member {
   readonly empty: boolean;
   /** Whether it has not served for a while, since it does not run or is sealed: nothing is lost with its pod. */
   readonly idle: boolean;
-  /** Whether it has not run for longer than any restart takes, or its node does not respond. */
+  /** Whether it has not run for longer than any restart takes, or its node has not responded for a while. */
   readonly down: boolean;
   /** Whether it has run for long enough to have found a leader. */
   readonly settled: boolean;
@@ -127,7 +127,8 @@ function isIdle(
 function isDown(pod: Stored<Pod>, now: Date): boolean {
   const { ready, since } = readinessOf(pod);
   const isSealed = runningFor(pod, now) > 0 && pod.metadata.labels?.['openbao-sealed'] === 'true';
-  return !ready && !isSealed && !failsBySidecar(pod) && now.getTime() - since.getTime() > RESTART;
+  const limit = placeOf(pod).nodeLost === true ? START : RESTART;
+  return !ready && !isSealed && !failsBySidecar(pod) && now.getTime() - since.getTime() > limit;
 }
 
 /** Whether OpenBao is ready and another container is not. On a lost node all containers keep their last status. */
@@ -177,7 +178,7 @@ function stateIn(
   const sealed = labels['openbao-sealed'];
   return {
     // A killed member keeps its old labels, so only those of a ready one count.
-    active: ready && labels['openbao-active'] === 'true',
+    active: ready && labels[ACTIVE] === 'true',
     sealed: sealed === undefined ? undefined : sealed === 'true',
     version: labels['openbao-version'],
   };

@@ -46,6 +46,9 @@ export function predatesDefaults(set: Stored<StatefulSet> | undefined): boolean 
   return set !== undefined && set.metadata.annotations?.[DEFAULTS] === undefined;
 }
 
+/** The label by which OpenBao marks the pod of its leader. */
+export const ACTIVE = 'openbao-active';
+
 /** The container of OpenBao in the pod of a member. */
 export const SERVER = 'openbao';
 /** Who members run as by default. Their volumes have to belong to one of both. */

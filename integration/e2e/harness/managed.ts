@@ -51,7 +51,7 @@ export class ManagedCluster extends ForwardedOpenBao implements AsyncDisposable 
     const issuer = await readTokenIssuer(space.client, space.name, AbortSignal.timeout(60_000));
     const backup = { namespace: space.name, name: backupAccount, audience: DEFAULT_AUDIENCE };
     const requests = selfInit({ ...issuer, backup });
-    const given = { replicas: 1, resources: CPU_SHARE, selfInit: { requests }, ...spec } as const;
+    const given = { replicas: 1, selfInit: { requests }, ...spec } as const;
     await applyCluster(space, name, given);
     return ManagedCluster.reach(space, name, given.replicas ?? 3);
   }
@@ -104,7 +104,7 @@ export class ManagedCluster extends ForwardedOpenBao implements AsyncDisposable 
   }
 }
 
-/** Applies an OpenBaoCluster with these options of `kubectl apply`, and waits for nothing. */
+/** Applies an OpenBaoCluster with these options of `kubectl apply`, and waits for nothing. Its members get {@link CPU_SHARE} by default. */
 export async function applyCluster(
   space: NamespaceAccess,
   name: string,
@@ -112,7 +112,8 @@ export async function applyCluster(
   ...options: readonly string[]
 ): Promise<void> {
   const { apiVersion, kind } = OpenBaoClusters;
-  await space.applyText(JSON.stringify({ apiVersion, kind, metadata: { name }, spec }), ...options);
+  const small = spec.external === undefined ? { resources: CPU_SHARE, ...spec } : spec;
+  await space.applyText(JSON.stringify({ apiVersion, kind, metadata: { name }, spec: small }), ...options);
 }
 
 /** Resolves with a condition of a cluster once it is as wanted, for the spec as it is now. */

@@ -1,8 +1,15 @@
 import { IMAGES } from '../../../emulators/images.ts';
 import { ensureCluster } from '../../../scripts/kind.ts';
+import { CONTROL_PLANE } from '../../../scripts/kind/cluster.ts';
 import { run } from '../../../scripts/run.ts';
 import type { Pod } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
+
+/** Fields of a pod that has to outlive every worker. */
+export const ON_CONTROL_PLANE = {
+  nodeSelector: { [CONTROL_PLANE]: '' },
+  tolerations: [{ key: CONTROL_PLANE, operator: 'Exists' }],
+};
 
 /** Runs a program on a node of the cluster, as root: a node of kind is a container of the same name. */
 export function onNode(node: string, ...command: readonly string[]): Promise<string> {

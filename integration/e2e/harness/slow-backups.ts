@@ -11,7 +11,7 @@ import { manifestKey } from '../../../src/snapshot/keys.ts';
 import { until } from '../../servers/until.ts';
 import type { NamespaceAccess } from './access.ts';
 import { endOf } from './job.ts';
-import { ManagedCluster, untilCondition, type SpecInput } from './managed.ts';
+import { ManagedCluster, untilCondition, type SpecInput, type SpecPatch } from './managed.ts';
 import { StoreInCluster } from './stores/store.ts';
 
 type BackupStatus = NonNullable<ClusterStatus['backup']>;
@@ -66,9 +66,23 @@ export class SlowBackups implements AsyncDisposable {
   }
 
   /** Begins a backup and resolves with its pod when a part of it is in the store, and more are to come. */
-  async begin(job: string): Promise<Stored<Pod>> {
+  begin(job: string): Promise<Stored<Pod>> {
+    return this.#untilUploading(job, () => this.#create(job));
+  }
+
+  /** The same for a run of the schedule, which is set to the next minute of each day. */
+  beginScheduled(): Promise<Stored<Pod>> {
+    const minutes = Math.ceil((Date.now() + 10_000) / 60_000);
+    const time = new Date(minutes * 60_000);
+    const backup = { schedule: `${time.getUTCMinutes()} ${time.getUTCHours()} * * *`, timeZone: 'UTC' };
+    return this.#untilUploading(`${this.cluster.names.backup}-${minutes}`, () =>
+      this.cluster.change({ backup } as SpecPatch),
+    );
+  }
+
+  async #untilUploading(job: string, start: () => Promise<void>): Promise<Stored<Pod>> {
     const before = await this.#store.looseParts(this.#bucket);
-    await this.#create(job);
+    await start();
     const selection = { namespace: this.#space.name, labels: `batch.kubernetes.io/job-name=${job}` };
     const pod = await until(
       `${job} has uploaded a part`,
@@ -78,7 +92,7 @@ export class SlowBackups implements AsyncDisposable {
         const hasPart = [...now].some(([upload, parts]) => parts > 0 && !before.has(upload));
         return found !== undefined && (hasPart || terminatedOf(found) !== undefined) && found;
       },
-      120_000,
+      180_000,
     );
     const end = terminatedOf(pod);
     if (end !== undefined)

@@ -18,8 +18,8 @@ const TIMEOUT = 540_000;
 
 /** How {@link Terminal.type} runs commands. */
 export interface Typing {
-  /** Lines to type, each once, when its prompt appears. */
-  readonly replies?: readonly (readonly [prompt: RegExp, line: string])[];
+  /** Lines to type, each once, when its prompt appears. A function does something first, and returns the line. */
+  readonly replies?: readonly (readonly [prompt: RegExp, line: string | (() => Promise<string>)])[];
   /** Closes the terminal when this appears. */
   readonly closeAt?: RegExp;
   readonly env?: Readonly<Record<string, string>>;
@@ -89,15 +89,19 @@ export class Terminal implements AsyncDisposable {
     const pending = new Set(replies);
     let screen = '';
     const shown = (): string => stripVTControlCharacters(screen).replaceAll('\r', '');
+    const replied: Promise<unknown>[] = [];
+    const enter = async (line: string | (() => Promise<string>)): Promise<unknown> =>
+      child.stdin.write(`${typeof line === 'string' ? line : await line()}\n`);
     const onOutput = (chunk: string): void => {
       screen += chunk;
       if (closeAt?.test(shown())) child.kill();
       for (const reply of pending) {
-        if (reply[0].test(shown()) && pending.delete(reply)) child.stdin.write(`${reply[1]}\n`);
+        if (reply[0].test(shown()) && pending.delete(reply)) replied.push(enter(reply[1]));
       }
     };
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', onOutput);
     const [code] = (await once(child, 'close')) as [number | null];
+    await Promise.all(replied);
     return { code, output: shown() };
   }
 

@@ -7,7 +7,6 @@ import { CronJob, Pod } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
 import { RELEASES } from '../../released/releases.ts';
 import { shared } from '../../servers/shared.ts';
-import { DEFAULT_CPU_SHARE } from '../harness/cpu-share.ts';
 import { endOf } from '../harness/job.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
@@ -32,7 +31,6 @@ const bao = shared(async () => {
   await loadReleasedExecutor(PINNED);
   await newAwsBucket(store(), NAMED.bucket);
   await space().apply(store().secret('s3-credentials'));
-  await space().applyText(DEFAULT_CPU_SHARE);
   await space().applyText(await readFile(MANIFEST, 'utf8'));
   return ManagedCluster.reach(space(), NAMED.cluster, 3);
 });

@@ -15,6 +15,7 @@ import { actOnBackups } from './backup/act.ts';
 import { backupObjects } from './backup/objects.ts';
 import type { Refusal } from './backup/refusals.ts';
 import type { Wait } from './choose-member.ts';
+import { correctLeaderLabels } from './leader-label.ts';
 import { markSealKeys } from './mark-seal-keys.ts';
 import type { Observed, ObservedRunning } from './observe.ts';
 import type { MembersPlan, Plan } from './plan.ts';
@@ -118,6 +119,8 @@ type Running = Omit<Observed, 'secrets'> & ObservedRunning;
 async function actOnMembers(ctx: ClusterContext, observed: Running, plan: Plan & MembersPlan): Promise<Done> {
   const { members, secrets, setUp } = observed;
   const { secondSet } = plan;
+  // First, since clients fail until then.
+  await correctLeaderLabels(ctx, observed.leadership);
   await continueSetUp(ctx, setUp);
   const outgoing = secondSet?.isIncoming === false ? await removeOutgoingSet(ctx, secondSet) : undefined;
   const scaled = await maintainAndScale(ctx, members, plan);
@@ -141,14 +144,26 @@ async function maintainAndScale(
   { scale }: MembersPlan,
 ): Promise<Scaled> {
   if (scale === undefined) return { replicas: 1, maintenance: NOTHING_DUE };
-  if (isBecomingReady(ctx, members) || (await isAdminSecretLost(ctx)))
-    ctx.operator.maintenanceSchedule.forget(ctx.cluster.metadata);
+  await advanceMaintenance(ctx, members);
   const maintenance = await maintainRaft(ctx, {
     ready: scale.ready,
     shrinks: scale.removes,
     keepAdministrator: (send) => keepAdministrator(ctx, send),
   });
   return scaleMembers(ctx, scale, maintenance);
+}
+
+/** Milliseconds after an election by which OpenBao knows which members follow the new leader. */
+const AFTER_ELECTION = 20_000;
+
+/** Makes the maintenance due earlier, after a change that only OpenBao can tell the result of. */
+async function advanceMaintenance(ctx: ClusterContext, members: readonly Member[]): Promise<void> {
+  const { operator, cluster } = ctx;
+  const { metadata, status: { leader } = {} } = cluster;
+  if (isBecomingReady(ctx, members) || (await isAdminSecretLost(ctx)))
+    operator.maintenanceSchedule.forget(metadata);
+  else if (leader !== undefined && members.some(({ pod, active }) => active && pod !== leader))
+    operator.maintenanceSchedule.advance(metadata, operator.now(), AFTER_ELECTION);
 }
 
 /** Whether the last member has just become ready. It may have joined, and only OpenBao knows whether it has a vote. */

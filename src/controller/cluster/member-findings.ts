@@ -115,11 +115,12 @@ const DATA_MISSING: Finding = {
     'initFrom: {} to the spec in the manifest, and create the cluster again, as the manual shows under "All volumes are lost"',
 };
 
-/** The conditions of a cluster in which a member has no vote yet: it would not survive the loss of its leader. */
+/** The conditions of a cluster in which a member looks ready, and is no help to the quorum: it has no vote yet, or is behind. */
 export function votelessFindings(joined: Finding | undefined): Finding[] {
-  if (joined?.reason !== 'AwaitingVote') return [];
-  const { message } = joined;
-  return [{ type: 'Ready', status: 'False', reason: 'MembersMissing', message }, waitingFinding(message)];
+  if (joined?.status !== 'Unknown') return [];
+  const { reason, message } = joined;
+  const ready: Finding = { type: 'Ready', status: 'False', reason: 'MembersMissing', message };
+  return reason === 'AwaitingVote' ? [ready, waitingFinding(message)] : [ready];
 }
 
 /** The conditions of a cluster with running members that are not in its Raft cluster. */

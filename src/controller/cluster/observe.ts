@@ -10,11 +10,12 @@ import { hasPolicies, type networkObjects } from '../manifests/network-policies.
 import type { ReadContext } from '../model/context.ts';
 import { readSealKeys, type ClusterSecrets } from '../model/secrets.ts';
 import { membersLosingVolume } from '../model/volumes.ts';
-import { findSplitBrain } from '../openbao/raft.ts';
+import { splitFindings } from '../openbao/raft.ts';
 import { hasGeneratedPassword } from './admin-secret.ts';
 import { observeBackups, type ObservedBackups } from './backup/observe.ts';
 import { readCertificates, type Certificates } from './certificate-expiry.ts';
 import { readServerStates } from './external/servers.ts';
+import { observeLeadership, type Leadership } from './leader-label.ts';
 import { findMajority, type Majority } from './majority.ts';
 import { checkMissingPods, type MissingPods } from './missing-pods.ts';
 import type { Mode } from './mode.ts';
@@ -60,6 +61,7 @@ interface ObservedServers {
 export interface ObservedRunning {
   readonly secrets: ClusterSecrets;
   readonly setUp: SetUp;
+  readonly leadership: Leadership;
   /** Set if several members lead different Raft clusters. */
   readonly splitBrain: readonly Finding[];
   readonly missingPods: MissingPods;
@@ -113,10 +115,12 @@ async function observeServers(
   if (mode.name === 'restoring') return { ...common, isSetUp: true, members: pods };
   const members = await checkCertificates(ctx, pods, secrets);
   const setUp = await observeSetUp(ctx);
+  const leadership = await observeLeadership(ctx, members);
   const running = {
     secrets,
     setUp,
-    splitBrain: await findSplitBrain(ctx, members),
+    leadership,
+    splitBrain: splitFindings(leadership.states),
     missingPods: await checkMissingPods(ctx),
     keyProblem: await keptKeyProblem(ctx),
   };

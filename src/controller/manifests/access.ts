@@ -3,6 +3,7 @@ import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { PodDisruptionBudget, Role, RoleBinding, Service, ServiceAccount } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
 import { API_PORT, hostOf, labelsOf, RAFT_PORT, selectorOf, type ClusterNames } from '../../model/names.ts';
+import { ACTIVE } from '../../model/server-pod.ts';
 
 const metadata = (names: ClusterNames, name: string) => ({
   name,
@@ -46,8 +47,8 @@ export function certificateHosts(names: ClusterNames, { tls, network }: ClusterS
 
 /** Labels that OpenBao itself puts on the members that a Service selects. */
 const LED_TO = {
-  Leader: { 'openbao-active': 'true' },
-  Standbys: { 'openbao-active': 'false' },
+  Leader: { [ACTIVE]: 'true' },
+  Standbys: { [ACTIVE]: 'false' },
   All: {},
 } as const;
 

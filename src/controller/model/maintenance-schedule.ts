@@ -40,6 +40,12 @@ export class MaintenanceSchedule {
     this.expiring.delete(uid);
   }
 
+  /** Makes the next maintenance due within so many milliseconds. */
+  advance({ uid }: Metadata, now: Date, within: number): void {
+    const last = this.#last.get(uid);
+    if (last !== undefined) this.#last.set(uid, { ...last, due: Math.min(last.due, now.getTime() + within) });
+  }
+
   /** Records a maintenance, after which the next one is due in `period` milliseconds. */
   record({ uid, generation }: Metadata, now: Date, period: number, result?: MaintenanceResult): void {
     if (result !== undefined) this.#unstored.set(uid, result);

@@ -49,6 +49,8 @@ export interface OpenBao {
    * @param lagging the result of {@link findLagging}
    */
   readReplication(lagging: Lagging): Promise<Replication>;
+  /** Those of some members that the leader finds unhealthy, and whose own responses do not refute that. */
+  findBehind(send: Send, members: readonly string[]): Promise<string[]>;
   /** Whether OpenBao was initialized for the operator. Throws if it was, but refuses the login. */
   knowsOperator(): Promise<boolean>;
   /**

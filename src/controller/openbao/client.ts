@@ -75,6 +75,15 @@ export class OpenBaoClient implements OpenBao {
     }
   }
 
+  async findBehind(send: Send, members: readonly string[]): Promise<string[]> {
+    const healthy = members.length < 2 ? members : await readHealthy(send);
+    const suspects = members.filter((member) => !healthy.includes(member));
+    if (suspects.length === 0) return [];
+    // Autopilot also finds members unhealthy whose heartbeats are of another version.
+    const lagging = await this.findLagging(members);
+    return suspects.filter((member) => lagging.has(member));
+  }
+
   async knowsOperator(): Promise<boolean> {
     const nothing = (): Promise<void> => Promise.resolve();
     const refused = await refusalOf(this.withSession(nothing));

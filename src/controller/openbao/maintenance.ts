@@ -8,7 +8,7 @@ import { memberNames } from '../../model/names.ts';
 import { checkBackupRole } from './backup-role.ts';
 import { EMERGENCY_LOGIN } from '../../model/emergency-login.ts';
 import { identityOf } from './operator-login.ts';
-import { giveVotes, joinedFinding, readPeers, removePeers } from './raft.ts';
+import { behindFinding, giveVotes, joinedFinding, readPeers, removePeers } from './raft.ts';
 import type { Send } from '../model/openbao.ts';
 import { configureEmptyJwtMethod, fingerprint, updateOwnLogin, updateTokenKeys } from './token-keys.ts';
 
@@ -111,7 +111,9 @@ async function maintain(
   // New members have no votes on purpose.
   const voters = ctx.sets.other === undefined ? memberNames(names.members, spec.replicas) : [];
   await giveVotes(send, voters, peers);
-  const joined = joinedFinding(ready, peers, voters);
+  const membership = joinedFinding(ready, peers, voters);
+  const behind = membership.status === 'True' ? await openbao.findBehind(send, ready) : [];
+  const joined = behindFinding(behind) ?? membership;
   const { logins, tokenKeys } = await maintainLogins(ctx, send);
   const findings = [accessFinding(undefined), joined, ...logins, await openbao.maintainEmergencyLogin(send)];
   const awaitsFirstLogin = await keepAdministrator?.(send);

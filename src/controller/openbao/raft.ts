@@ -2,9 +2,7 @@ import * as z from 'zod';
 import { Failure } from '../../base/failure.ts';
 import type { Finding } from '../../kube/conditions.ts';
 import type { ServerState } from '../../openbao/state.ts';
-import type { ReadContext } from '../model/context.ts';
-import type { Member } from '../../model/members.ts';
-import { memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
+import { memberNames, RAFT_PORT, volumeOf, type ClusterNames } from '../../model/names.ts';
 import type { Peer, Send } from '../model/openbao.ts';
 
 const configurationSchema = z.object({
@@ -78,6 +76,16 @@ export function joinedFinding(
     `${outsiders.join(' and ')}: removed from the Raft cluster, and running again with stale data. Delete their volumes, so that ` +
     `they rejoin: kubectl delete ${objects}`;
   return { type, status: 'False', reason: 'NotJoined', message };
+}
+
+/** Reports members that look ready and get no data from the leader, as behind a network fault that Kubernetes does not notice. */
+export function behindFinding(behind: readonly string[]): Finding | undefined {
+  const [first] = behind;
+  if (first === undefined) return undefined;
+  const message =
+    `${behind.join(' and ')}: behind the leader, and no help to the quorum. Drain no node. If this lasts, check that members reach ` +
+    `each other at port ${RAFT_PORT}, and see kubectl logs ${first}`;
+  return { type: MEMBERS_JOINED, status: 'Unknown', reason: 'Behind', message };
 }
 
 /**
@@ -207,14 +215,8 @@ const DESCRIPTIONS: Readonly<Record<RaftStep['action'], string>> = {
 
 /**
  * Reports members that lead separate clusters, which happens if they were set up separately. Clients would read
- * from either at random.
+ * from either at random. Two leaders of one cluster do not count: one is stepping down.
  */
-export async function findSplitBrain(ctx: ReadContext, members: readonly Member[]): Promise<Finding[]> {
-  if (members.filter(({ active }) => active).length < 2) return [];
-  return splitFindings(await ctx.openbao.readStates());
-}
-
-/** The same from server states. Two leaders of one cluster do not count: one is stepping down. */
 export function splitFindings(states: readonly ServerState[]): Finding[] {
   const leaders = states.filter(({ role, clusterId }) => role === 'active' && clusterId !== undefined);
   if (new Set(leaders.map(({ clusterId }) => clusterId)).size < 2) return [];

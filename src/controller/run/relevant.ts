@@ -33,10 +33,11 @@ export function ofStatefulSet(set: Stored<StatefulSet>): object {
   return { ...ofApplied(set), observedGeneration, updateRevision, replicas };
 }
 
-/** A claim matters when it is bound, and while it grows. */
+/** A claim matters when it is bound, while it grows, and when its deletion begins: its member is replaced then. */
 export function ofClaim({ metadata, spec, status }: Stored<PersistentVolumeClaim>): object {
   const messages = status?.conditions?.map(({ message }) => message);
-  return { uid: metadata.uid, volume: spec?.volumeName, capacity: status?.capacity, messages };
+  const { uid, deletionTimestamp } = metadata;
+  return { uid, deletionTimestamp, volume: spec?.volumeName, capacity: status?.capacity, messages };
 }
 
 /** The progress of a Job is read from its pod. */

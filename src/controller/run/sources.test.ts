@@ -4,6 +4,7 @@ import { Secret } from '../../kube/kinds.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 import {
   ofApplied,
+  ofClaim,
   ofCluster,
   ofJob,
   ofPod,
@@ -95,6 +96,7 @@ test.each<[string, (object: never) => object, object, boolean]>([
   ['the status of a CronJob', ofApplied, { lastScheduleTime: 'now' }, false],
   ['the ready replicas of a StatefulSet', ofStatefulSet, { readyReplicas: 2 }, false],
   ['the revision of a StatefulSet', ofStatefulSet, { updateRevision: 'b' }, true],
+  ['the capacity of a claim', ofClaim, { capacity: { storage: '20Gi' } }, true],
   ['the counters of a Job', ofJob, { active: 1, ready: 1 }, false],
   ['the end of a Job', ofJob, condition('Failed'), true],
   ['the address of a pod', ofPod, { podIP: '10.0.0.1' }, false],
@@ -108,4 +110,10 @@ test.each<[string, (object: never) => object, object, boolean]>([
   const after = merge(before, { metadata: { resourceVersion: '2' }, status });
   const [old, now] = [before, after].map((object) => JSON.stringify(relevant(object as never)));
   expect(old !== now).toBe(starts);
+});
+
+test('the deletion of a claim starts a reconcile, although its pod still holds it', () => {
+  const claim = (deletionTimestamp?: string) =>
+    ofClaim({ metadata: { uid: 'a', deletionTimestamp } } as never);
+  expect(claim('2026-12-18T10:00:00Z')).not.toEqual(claim());
 });

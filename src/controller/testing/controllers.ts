@@ -10,7 +10,7 @@ import { TokenSigner } from '../../simulation/kubernetes/tokens.ts';
 import type { SimulatedClock } from '../../simulation/machine/clock.ts';
 
 /** Runs the simulated controllers and kubelet at the API server of a fixture, in the second after each change. */
-export function runControllers(api: ApiServer, clock: SimulatedClock, runtime: Runtime): void {
+export function runControllers(api: ApiServer, clock: SimulatedClock, runtime: Runtime): Kubelet {
   const kubelet = new Kubelet({ api, clock, runtime, tokens: new TokenSigner(clock) });
   const planned = new Set<number>();
   const wakeAt = (time: number): void => {
@@ -28,4 +28,5 @@ export function runControllers(api: ApiServer, clock: SimulatedClock, runtime: R
     if (!kind.startsWith('OpenBao') || now === undefined)
       wakeAt((Math.floor(clock.now() / 1_000) + 1) * 1_000);
   });
+  return kubelet;
 }

@@ -5,6 +5,7 @@ import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { memberNames, volumeOf } from '../../model/names.ts';
+import type { Kubelet } from '../../simulation/kubernetes/kubelet/kubelet.ts';
 import type { Container, ContainerStart } from '../../simulation/kubernetes/kubelet/runtime.ts';
 import { PersistentVolume } from '../../simulation/kubernetes/objects.ts';
 import type { Disk } from '../../simulation/openbao/disk.ts';
@@ -39,6 +40,7 @@ const PROGRAMS = {
  */
 export class RunningCluster extends OperatorFixture {
   readonly world: World;
+  readonly kubelet: Kubelet;
   /** The disks of the members, by their names. */
   readonly disks = new Map<string, Disk>();
   /** Members whose servers hang when they start. */
@@ -58,7 +60,7 @@ export class RunningCluster extends OperatorFixture {
     world.observe((observation) => {
       if (observation.type === 'crash') throw observation.error;
     });
-    runControllers(this.api, world.clock, (start) =>
+    this.kubelet = runControllers(this.api, world.clock, (start) =>
       start.volume === undefined ? this.#startJob(start) : this.#startMember(start),
     );
   }

@@ -51,6 +51,9 @@ function adviceOnAbsent(member: Member, { kubectl }: Subject): Advice {
 const VOLUME_UNAVAILABLE =
   /volume node affinity|PersistentVolume's node affinity|non-existent persistentvolume/i;
 
+/** Its message for nodes that are cordoned, as after a drain. */
+const CORDONED = /node\(s\) were unschedulable/;
+
 function adviceOnMember(member: Member, members: readonly Member[], subject: Subject): Advice {
   const { pod, problem, waitingReason, empty } = member;
   if (waitingReason === 'CrashLoopBackOff') return adviceOnCrash(member, members, subject);
@@ -62,7 +65,22 @@ function adviceOnMember(member: Member, members: readonly Member[], subject: Sub
     says: `${pod}: ${problem ?? 'is not ready'}`,
     commands: [subject.kubectl(`describe pod ${pod}`)],
   };
-  if (!VOLUME_UNAVAILABLE.test(problem ?? '')) return advice;
+  return VOLUME_UNAVAILABLE.test(problem ?? '') ? adviceOnVolume(advice, member, members, subject) : advice;
+}
+
+/** For a member that cannot run where its volume is. */
+function adviceOnVolume(
+  advice: Advice,
+  { pod, problem = '' }: Member,
+  members: readonly Member[],
+  subject: Subject,
+): Advice {
+  if (CORDONED.test(problem)) {
+    const says =
+      `${pod}: its volume is tied to a node that takes no pods. After a drain, it starts again once that node is uncordoned. If the ` +
+      'node does not come back, move the member, as the manual shows under "Where members run"';
+    return { says, commands: [subject.kubectl('get nodes'), ...advice.commands] };
+  }
   const says = `${withoutStop(advice.says)}. If its node or disk does not come back, its data is lost`;
   return withVolumeFix({ ...advice, says }, pod, members, subject);
 }

@@ -268,6 +268,16 @@ test('a member on a silent node is reported with that node', () => {
   );
 });
 
+test('a member that waits for its drained node keeps its volume', () => {
+  const message =
+    "0/3 nodes are available: 1 node(s) were unschedulable, 2 node(s) didn't match PersistentVolume's node affinity.";
+  const text = withBrokenPod({}, [
+    { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message },
+  ]);
+  expect(text).toContain('once that node is uncordoned');
+  expect(text).not.toContain('delete pvc');
+});
+
 test('the cause of a young problem is shown, although it needs no attention yet', () => {
   const message = '0 of 3 members are ready; Kubernetes cannot create pod prod-0: exceeded quota';
   const ready = {

@@ -8,6 +8,7 @@ import { ACCOUNT } from '../../../servers/azurite.ts';
 import type { Certificate } from '../../../servers/certificates.ts';
 import { KEYS } from '../../../servers/s3-server.ts';
 import { CPU_SHARE } from '../cpu-share.ts';
+import { ON_CONTROL_PLANE } from '../node.ts';
 
 type Container = NonNullable<Pod['spec']>['containers'][number];
 
@@ -124,6 +125,7 @@ function store(provider: keyof typeof SERVICES, containers: readonly Container[]
         // Services of the namespace would otherwise be set as variables, and MinIO takes some for settings.
         enableServiceLinks: false,
         automountServiceAccountToken: false,
+        ...ON_CONTROL_PLANE,
         terminationGracePeriodSeconds: 0,
         securityContext: {
           runAsNonRoot: true,

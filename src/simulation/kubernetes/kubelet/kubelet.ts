@@ -22,6 +22,11 @@ export class Kubelet {
     return this.#workers.get(this.#context.api.get(Pod, ref)?.metadata.uid ?? '')?.container;
   }
 
+  /** Treats a pod as if it were alone on a node that has died. */
+  killNodeOf(ref: Ref): void {
+    this.#workers.get(this.#context.api.get(Pod, ref)?.metadata.uid ?? '')?.die();
+  }
+
   /** Starts and stops containers, as the pods ask. */
   sync(): void {
     const pods = this.#context.api.list(Pod);

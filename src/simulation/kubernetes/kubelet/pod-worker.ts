@@ -21,6 +21,8 @@ export interface NodeContext extends InputSources {
 
 /** Milliseconds until a readiness probe notices a change. */
 const PROBE_PERIOD = 2_000;
+/** Milliseconds until Kubernetes notices a dead node, and from then until it deletes its pods. */
+const [NODE_GRACE, TOLERATION] = [50_000, 300_000];
 const RESTART_BACKOFF = { first: 10_000, longest: 300_000 };
 /** The kubelet keeps the end of a longer termination message. */
 const MESSAGE_BYTES = 4_096;
@@ -44,6 +46,8 @@ export class PodWorker {
   #cancelDeadline = (): void => undefined;
   /** Whether it was stopped at the pod's `activeDeadlineSeconds`. */
   #isLate = false;
+  /** Whether its node is dead, and so reports nothing. */
+  #isSilent = false;
 
   constructor(context: NodeContext, pod: Stored<Pod>, volume: string | undefined) {
     const [spec] = pod.spec?.containers ?? [];
@@ -68,10 +72,29 @@ export class PodWorker {
 
   /** Starts or stops the container, as the pod asks. */
   sync(pod: Stored<Pod>): void {
+    if (this.#isSilent) return;
     if (!isTerminating(pod)) {
       if (this.#state === 'waiting') this.#start(pod);
     } else if (this.#state === 'running') this.#stop(pod.metadata.deletionGracePeriodSeconds ?? 0);
     else if (!this.isRunning) this.#context.api.delete(Pod, pod.metadata, { gracePeriodSeconds: 0 });
+  }
+
+  /** Ends all without a report, as the death of its node does. Kubernetes marks the pod late, and its deletion never ends. */
+  die(): void {
+    const { api, clock } = this.#context;
+    const { metadata } = this.#pod;
+    this.#isSilent = true;
+    this.end();
+    const later = (delay: number, change: (pod: Stored<Pod>) => void): void =>
+      void clock.after(delay, () => {
+        const pod = api.get(Pod, metadata);
+        if (pod?.metadata.uid === metadata.uid) change(pod);
+      });
+    later(NODE_GRACE, ({ status }) => {
+      const ready = { type: 'Ready', status: 'False', lastTransitionTime: api.now() };
+      api.patchStatus(Pod, metadata, { conditions: [ready, ...(status?.conditions?.slice(1) ?? [])] });
+    });
+    later(NODE_GRACE + TOLERATION, () => api.delete(Pod, metadata));
   }
 
   /** Ends all, since the pod is gone. */
@@ -170,7 +193,8 @@ export class PodWorker {
       readiness?.type === 'Ready' && readiness.status === status
         ? readiness
         : { type: 'Ready', status, lastTransitionTime: api.now() };
-    api.patchStatus(Pod, pod.metadata, { ...fields, conditions: [ready], containerStatuses: [now] });
+    const conditions = [ready, { ...ready, type: 'ContainersReady' }];
+    api.patchStatus(Pod, pod.metadata, { ...fields, conditions, containerStatuses: [now] });
   }
 }
 
