@@ -10,11 +10,25 @@ imagePullSecrets: {{- toYaml . | nindent 2 }}
 {{- end }}
 securityContext: {{- toYaml $root.Values.podSecurityContext | nindent 2 }}
 nodeSelector: {{- merge (include "openbao-operator.checkedLabels" $values.nodeSelector | fromYaml) (dict "kubernetes.io/os" "linux") | toYaml | nindent 2 }}
-{{- range $field := list "tolerations" "priorityClassName" "dnsPolicy" "dnsConfig" "hostAliases" }}
+tolerations: {{ include "openbao-operator.tolerations" $values }}
+{{- range $field := list "priorityClassName" "dnsPolicy" "dnsConfig" "hostAliases" }}
 {{- with index $values $field }}
 {{ $field }}: {{ toJson . }}
 {{- end }}
 {{- end }}
+{{- end -}}
+
+{{/* The tolerations of a component's values, and those with which its pods leave a dead node after 30 seconds instead of five minutes. */}}
+{{- define "openbao-operator.tolerations" -}}
+{{- $all := default list .tolerations -}}
+{{- $keys := list -}}
+{{- range $all }}{{ $keys = append $keys (default "" .key) }}{{ end -}}
+{{- range $key := list "node.kubernetes.io/unreachable" "node.kubernetes.io/not-ready" -}}
+{{- if not (or (has $key $keys) (has "" $keys)) -}}
+{{- $all = append $all (dict "key" $key "operator" "Exists" "effect" "NoExecute" "tolerationSeconds" 30) -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $all -}}
 {{- end -}}
 
 {{/* The container of such a pod, without the parts of a long-running process. Takes (dict "root" . "name" NAME "env" LIST "resources" MAP). */}}

@@ -348,6 +348,18 @@ test('all pods run on Linux, without variables for Services, and with the config
   }
 });
 
+test('the operator leaves a dead node after 30 seconds, unless its tolerations say otherwise', async () => {
+  const own = { key: 'node.kubernetes.io/not-ready', operator: 'Exists' };
+  const values = Object.entries(own).map(([name, value]) => `controller.tolerations[0].${name}=${value}`);
+  const controller = podsOf(await objects(...values)).find(
+    ({ containers: [main] }) => main?.name === 'controller',
+  );
+  expect(controller?.tolerations).toEqual([
+    own,
+    { key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 30 },
+  ]);
+});
+
 test('duplicate variables and pull secrets appear once', async () => {
   const pods = podsOf(
     await objects(

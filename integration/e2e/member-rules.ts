@@ -15,13 +15,13 @@ export const MEMBER_RULES: readonly Rule[] = [
     'names of resources',
     spec({ resources: { requests: { cpu: 1 }, claims: [{ name: 'a' }] } }),
     spec({ resources: { request: { cpu: 1 } } }),
-    'unknown field "spec.resources.request"',
+    'spec.resources.request: field not declared',
   ],
   [
     'fields of a toleration',
     spec({ tolerations: [{ key: 'a', operator: 'Exists', value: '', effect: '' }] }),
     spec({ tolerations: [{ key: 'a', efect: 'NoSchedule' }] }),
-    'unknown field "spec.tolerations[0].efect"',
+    'spec.tolerations[0].efect: field not declared',
   ],
   [
     'effect of a toleration',
