@@ -66,6 +66,18 @@ test('the leaders of two clusters keep their labels, and are reported', async ()
   expect([labelled(kube).length, conditionOf(kube, 'Stalled')?.reason]).toEqual([2, 'SeveralClusters']);
 });
 
+test('a leader that does not respond keeps its label if the one that responds has other data', async () => {
+  const kube = await new RunningCluster().start({ replicas: 3 });
+  kube.change({ podLabels: {} });
+  await kube.reconcile('bao');
+  const [name = ''] = labelled(kube);
+  kube.kubelet.killNodeOf({ namespace: kube.namespace, name });
+  await kube.pass(5_000);
+  kube.openbao.override(kube.openbao.leader.settings.id, 'sys/health', { cluster_id: 'another' });
+  await kube.reconcile('bao');
+  expect(labelled(kube)).toContain(name);
+});
+
 test('two dead nodes of three are a lost quorum within two minutes', async () => {
   const kube = await new RunningCluster().start({ replicas: 3 });
   for (const name of ['bao-0', 'bao-2']) kube.kubelet.killNodeOf({ namespace: kube.namespace, name });

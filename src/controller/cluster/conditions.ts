@@ -9,7 +9,7 @@ import { MEMBERS_JOINED } from '../openbao/raft.ts';
 import type { Done } from './act.ts';
 import type { BackupReport } from './backup/report.ts';
 import { externalFindings } from './external/findings.ts';
-import { apartFindings, clusterFindings, votelessFindings } from './member-findings.ts';
+import { apartFindings, clusterFindings, weakQuorumFindings } from './member-findings.ts';
 import type { Mode } from './mode.ts';
 import type { Observed } from './observe.ts';
 import { productionFinding } from './production.ts';
@@ -93,7 +93,7 @@ function serverFindings(ctx: ReadContext, observed: Observed, done: Done, parts:
       growing: growingVolume(ctx),
       notice: shrinkFinding(ctx),
     }),
-    ...(mayBeVoteless(ctx, observed, done) ? votelessFindings(lastFinding(MEMBERS_JOINED, ctx, done)) : []),
+    ...(knowsVotes(ctx, observed, done) ? weakQuorumFindings(lastFinding(MEMBERS_JOINED, ctx, done)) : []),
     ...parts.upgrade,
     ...(isObserved(set)
       ? []
@@ -108,7 +108,7 @@ function serverFindings(ctx: ReadContext, observed: Observed, done: Done, parts:
 }
 
 /** Votes are known only while the operator can log in, and a member that is missing is the greater problem. */
-function mayBeVoteless(ctx: ReadContext, { members }: Observed, done: Done): boolean {
+function knowsVotes(ctx: ReadContext, { members }: Observed, done: Done): boolean {
   const isComplete = members.length === ctx.spec.replicas && members.every(({ ready }) => ready);
   return isComplete && lastFinding(OPERATOR_ACCESS, ctx, done)?.status === 'True';
 }

@@ -23,7 +23,7 @@ const isLabelled = ({ metadata }: Stored<Pod>): boolean => metadata.labels?.[ACT
 
 /** Asks the servers who leads, if their labels are in doubt. */
 export async function observeLeadership(
-  { operator, names, openbao }: ReadContext,
+  { operator, cluster, names, openbao }: ReadContext,
   members: readonly Member[],
 ): Promise<Leadership> {
   const pods = members.flatMap(({ pod }) => operator.pods.get(`${names.namespace}/${pod}`) ?? []);
@@ -33,8 +33,10 @@ export async function observeLeadership(
   const states = await openbao.readStates();
   const leads = ({ metadata }: Stored<Pod>): boolean =>
     stateOfMember(states, names, metadata.name)?.role === 'active';
-  // Of several leaders, only a person knows which has the right data.
-  const isClear = states.filter(({ role }) => role === 'active').length === 1 && pods.some(leads);
+  const [leader, ...rivals] = states.filter(({ role }) => role === 'active');
+  // Between the leaders of different data, only a person can choose.
+  const isOurs = [undefined, leader?.clusterId].includes(cluster.status?.clusterId);
+  const isClear = rivals.length === 0 && isOurs && pods.some(leads);
   return { states, mislabelled: isClear ? pods.filter((pod) => isLabelled(pod) !== leads(pod)) : [] };
 }
 

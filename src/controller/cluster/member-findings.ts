@@ -116,7 +116,7 @@ const DATA_MISSING: Finding = {
 };
 
 /** The conditions of a cluster in which a member looks ready, and is no help to the quorum: it has no vote yet, or is behind. */
-export function votelessFindings(joined: Finding | undefined): Finding[] {
+export function weakQuorumFindings(joined: Finding | undefined): Finding[] {
   if (joined?.status !== 'Unknown') return [];
   const { reason, message } = joined;
   const ready: Finding = { type: 'Ready', status: 'False', reason: 'MembersMissing', message };

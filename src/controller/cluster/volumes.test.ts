@@ -70,7 +70,7 @@ test('a volume is growing until its capacity is that of the spec', () => {
   );
   const conditions = [{ type: 'FileSystemResizePending', message: 'Waiting for user to (re-)start a pod' }];
   expect(report({ ...small, conditions })).toMatch(/: Waiting for user/);
-  expect(report({ capacity: { storage: '20Gi' } })).toBeUndefined();
+  for (const storage of ['20Gi', '30e9']) expect(report({ capacity: { storage } })).toBeUndefined();
 });
 
 test('a storage class that does not let volumes grow is reported with the volume and its size', async () => {

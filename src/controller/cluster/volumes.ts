@@ -124,5 +124,6 @@ function sizeOf({ spec }: Stored<PersistentVolumeClaim>): string | undefined {
 }
 
 function bytesOf(size: string): number {
-  return parseBytes(size, 'spec.storage.size');
+  // The capacity of a volume may have an exponent, such as 10e9.
+  return Number(size) || parseBytes(size, 'spec.storage.size');
 }
