@@ -54,6 +54,12 @@ async function runTests(changes: Changes, long: Long): Promise<string[]> {
   return failureOf('tests', [process.execPath, ...args], print);
 }
 
+/** The target of the Makefile that runs a test with servers. */
+function targetOf(file: string): string {
+  if (file.includes('/e2e/nodes/')) return 'e2e-nodes';
+  return file.includes('/e2e/') ? 'e2e' : 'integration';
+}
+
 await script(async () => {
   const { values } = parseArgs({
     options: { since: { type: 'string', default: 'HEAD' }, long: { type: 'string', default: 'all' } },
@@ -71,9 +77,7 @@ await script(async () => {
   print(`Checking ${subject}`);
   const failed = (await Promise.all([runChecks(changes), runTests(changes, long)])).flat();
   for (const file of changes.present.filter((one) => /^integration\/.*\.test\.ts$/.test(one)))
-    print(
-      `Not run, since it needs servers: make ${file.includes('/e2e/') ? 'e2e' : 'integration'} FILES=${file}`,
-    );
+    print(`Not run, since it needs servers: make ${targetOf(file)} FILES=${file}`);
   print(`${subject}: ${failed.length === 0 ? 'all checks passed' : `FAILED ${failed.join(', ')}`}`);
   if (failed.length > 0) process.exitCode = 1;
 });
