@@ -92,27 +92,26 @@ function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Mem
       !volumeLeaving &&
       (updateRevision === undefined || labels['controller-revision-hash'] === updateRevision),
     ...placeOf(pod),
+    nodeLost: isNodeLost(pod),
     volumeLeaving,
     problem: startProblemOf(pod),
     waitingReason: startObstacleOf(pod)?.reason,
   };
 }
 
-function placeOf({
-  metadata,
-  spec,
-  status,
-}: Stored<Pod>): Pick<Member, 'leaving' | 'deadline' | 'node' | 'nodeLost'> {
+function placeOf({ metadata, spec }: Stored<Pod>): Pick<Member, 'leaving' | 'deadline' | 'node'> {
   const { deletionTimestamp: end } = metadata;
-  const readiness = status?.conditions?.find(({ type }) => type === 'Ready');
   return {
     leaving: end !== undefined,
     deadline: end === undefined ? undefined : new Date(end),
     node: spec?.nodeName,
-    // For a silent node Kubernetes changes only this condition. A kubelet would give a reason.
-    nodeLost:
-      readiness?.status === 'False' && !readiness.reason && isTrue(status?.conditions, 'ContainersReady'),
   };
+}
+
+/** For a silent node Kubernetes changes only the condition `Ready`. A kubelet would give a reason. */
+function isNodeLost(pod: Stored<Pod>): boolean {
+  const { status, reason } = readyConditionOf(pod) ?? {};
+  return status === 'False' && !reason && isTrue(pod.status?.conditions, 'ContainersReady');
 }
 
 function isIdle(
@@ -127,7 +126,7 @@ function isIdle(
 function isDown(pod: Stored<Pod>, now: Date): boolean {
   const { ready, since } = readinessOf(pod);
   const isSealed = runningFor(pod, now) > 0 && pod.metadata.labels?.['openbao-sealed'] === 'true';
-  const limit = placeOf(pod).nodeLost === true ? START : RESTART;
+  const limit = isNodeLost(pod) ? START : RESTART;
   return !ready && !isSealed && !failsBySidecar(pod) && now.getTime() - since.getTime() > limit;
 }
 
@@ -149,10 +148,13 @@ export function hasNeverUnsealed(pod: Stored<Pod>, now: Date): boolean {
   return isSealed && !ready && running > START && now.getTime() - since.getTime() >= running;
 }
 
-function readinessOf({ metadata, status }: Stored<Pod>): Pick<Member, 'ready' | 'since'> {
-  const readiness = status?.conditions?.find(({ type }) => type === 'Ready');
-  const since = new Date(readiness?.lastTransitionTime ?? metadata.creationTimestamp);
-  return { ready: isReady({ status }), since };
+function readinessOf(pod: Stored<Pod>): Pick<Member, 'ready' | 'since'> {
+  const since = new Date(readyConditionOf(pod)?.lastTransitionTime ?? pod.metadata.creationTimestamp);
+  return { ready: isReady(pod), since };
+}
+
+function readyConditionOf({ status }: Stored<Pod>) {
+  return status?.conditions?.find(({ type }) => type === 'Ready');
 }
 
 /** What keeps a member that had started from serving, if that is its node or the deletion of its pod. */

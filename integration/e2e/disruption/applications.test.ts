@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { IMAGES } from '../../../emulators/images.ts';
 import { shared } from '../../servers/shared.ts';
-import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { applyCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { CHART, installOperator } from '../harness/release.ts';
@@ -33,7 +32,6 @@ test('ACCESS-5: an application reads a secret as the manual shows, also after a 
   const { target } = await s3().backupFrom(space());
   await applyCluster(space(), 'bao', {
     replicas: 1,
-    resources: CPU_SHARE,
     backup: { target, schedule: '0 3 * * *' },
   });
   await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });
@@ -77,7 +75,7 @@ test('recover names the saved token of another server, and a way that works', as
 test('the commands that status prints create the login of backups where the auth method is missing too', async () => {
   const { target } = await s3().backupFrom(space());
   const backup = { target, jwtAuthRole: 'backup' };
-  await applyCluster(space(), 'bare', { replicas: 1, resources: CPU_SHARE, backup });
+  await applyCluster(space(), 'bare', { replicas: 1, backup });
   await untilCondition(space(), 'bare', { type: 'BackupReady', status: 'False', reason: 'RoleMissing' });
   const { output } = await terminal().type('kubectl openbao status bare');
   expect(output.replace(/\s+/g, ' ')).toContain('in the shell of `kubectl openbao login bare`');

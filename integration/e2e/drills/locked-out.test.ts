@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { KubeEvent } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
-import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { applyCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
@@ -35,7 +34,7 @@ function switchTo(emergencyLogin: boolean): Promise<string> {
 }
 
 test('DRILL-12: with the password, its auth method and the policy admin gone, one command reads a secret', async () => {
-  await applyCluster(space(), 'bao', { replicas: 1, resources: CPU_SHARE });
+  await applyCluster(space(), 'bao', { replicas: 1 });
   await untilCondition(space(), 'bao', { ...CONDITION, status: 'True' });
   const disaster = `bao secrets enable -path=secret kv
     bao write secret/greeting value=hello

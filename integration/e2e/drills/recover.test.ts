@@ -10,7 +10,6 @@ import { API_PORT, namesOf } from '../../../src/model/names.ts';
 import { OpenBaoNode } from '../../../src/openbao/node.ts';
 import { keysIn } from '../../../src/recovery/kv-list.ts';
 import { shared } from '../../servers/shared.ts';
-import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { applyCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
@@ -32,7 +31,6 @@ const bao = shared(async () => {
   const { target } = await s3().backupFrom(space());
   await applyCluster(space(), 'bao', {
     replicas: 1,
-    resources: CPU_SHARE,
     backup: { schedule: '0 3 1 1 *', target, retention: { maxCount: 30 } },
   });
   await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });

@@ -17,7 +17,6 @@ import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { digestOf } from '../../../src/model/seal-keys.ts';
 import { jsonOf } from '../../servers/openbao-client.ts';
 import { shared } from '../../servers/shared.ts';
-import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { endOf } from '../harness/job.ts';
 import { applyCluster, ManagedCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
@@ -105,7 +104,6 @@ test('with only the old key file, the plugin shows the backups that it opens, an
   const source = { cluster: 'bao', target: (spec as SpecInput).backup?.target };
   await applyCluster(space(), 'second', {
     replicas: 1,
-    resources: CPU_SHARE,
     initFrom: { source },
   });
   await untilCondition(space(), 'second', { type: 'Initialized', status: 'False', reason: 'SealKeyMissing' });

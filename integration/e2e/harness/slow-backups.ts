@@ -18,6 +18,8 @@ type BackupStatus = NonNullable<ClusterStatus['backup']>;
 
 /** Bytes of data, enough for a backup with many parts. */
 const FILLING = 64_000_000;
+/** Milliseconds from the creation of a Job until its first part is in the store. */
+const UPLOAD_TIMEOUT = 120_000;
 /** Backups that retention leaves. */
 const KEPT = 2;
 
@@ -67,7 +69,7 @@ export class SlowBackups implements AsyncDisposable {
 
   /** Begins a backup and resolves with its pod when a part of it is in the store, and more are to come. */
   begin(job: string): Promise<Stored<Pod>> {
-    return this.#untilUploading(job, () => this.#create(job));
+    return this.#untilUploading(job, UPLOAD_TIMEOUT, () => this.#create(job));
   }
 
   /** The same for a run of the schedule, which is set to the next minute of each day. */
@@ -75,12 +77,12 @@ export class SlowBackups implements AsyncDisposable {
     const minutes = Math.ceil((Date.now() + 10_000) / 60_000);
     const time = new Date(minutes * 60_000);
     const backup = { schedule: `${time.getUTCMinutes()} ${time.getUTCHours()} * * *`, timeZone: 'UTC' };
-    return this.#untilUploading(`${this.cluster.names.backup}-${minutes}`, () =>
+    return this.#untilUploading(`${this.cluster.names.backup}-${minutes}`, UPLOAD_TIMEOUT + 60_000, () =>
       this.cluster.change({ backup } as SpecPatch),
     );
   }
 
-  async #untilUploading(job: string, start: () => Promise<void>): Promise<Stored<Pod>> {
+  async #untilUploading(job: string, within: number, start: () => Promise<void>): Promise<Stored<Pod>> {
     const before = await this.#store.looseParts(this.#bucket);
     await start();
     const selection = { namespace: this.#space.name, labels: `batch.kubernetes.io/job-name=${job}` };
@@ -92,7 +94,7 @@ export class SlowBackups implements AsyncDisposable {
         const hasPart = [...now].some(([upload, parts]) => parts > 0 && !before.has(upload));
         return found !== undefined && (hasPart || terminatedOf(found) !== undefined) && found;
       },
-      180_000,
+      within,
     );
     const end = terminatedOf(pod);
     if (end !== undefined)

@@ -5,7 +5,7 @@ import { scheduleProblem } from '../../model/backup/schedule.ts';
 import type { ReadContext } from '../model/context.ts';
 import { isObserved } from '../model/rollout.ts';
 import { OPERATOR_ACCESS, waitingFinding } from '../openbao/maintenance.ts';
-import { MEMBERS_JOINED } from '../openbao/raft.ts';
+import { MEMBERS_JOINED, splitFindings } from '../openbao/raft.ts';
 import type { Done } from './act.ts';
 import type { BackupReport } from './backup/report.ts';
 import { externalFindings } from './external/findings.ts';
@@ -99,7 +99,7 @@ function serverFindings(ctx: ReadContext, observed: Observed, done: Done, parts:
       ? []
       : [waitingFinding('waiting for Kubernetes to process the last change of members')]),
     ...apartFindings(lastFinding(MEMBERS_JOINED, ctx, done)),
-    ...running.splitBrain,
+    ...splitFindings(running.leadership.states),
     ...done.members.volumes,
     ...running.setUp.findings,
     ...(running.keyProblem === undefined ? [] : [needsAttention(running.keyProblem)]),

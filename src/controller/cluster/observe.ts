@@ -1,6 +1,5 @@
 import { lookup } from 'node:dns/promises';
 import type { UnusableSecret } from '../../api/cluster/status.ts';
-import type { Finding } from '../../kube/conditions.ts';
 import { EndpointSlice } from '../../kube/kinds.ts';
 import { observeMembers, type Member } from '../../model/members.ts';
 import type { SealKeys } from '../../model/seal-keys.ts';
@@ -10,7 +9,6 @@ import { hasPolicies, type networkObjects } from '../manifests/network-policies.
 import type { ReadContext } from '../model/context.ts';
 import { readSealKeys, type ClusterSecrets } from '../model/secrets.ts';
 import { membersLosingVolume } from '../model/volumes.ts';
-import { splitFindings } from '../openbao/raft.ts';
 import { hasGeneratedPassword } from './admin-secret.ts';
 import { observeBackups, type ObservedBackups } from './backup/observe.ts';
 import { readCertificates, type Certificates } from './certificate-expiry.ts';
@@ -62,8 +60,6 @@ export interface ObservedRunning {
   readonly secrets: ClusterSecrets;
   readonly setUp: SetUp;
   readonly leadership: Leadership;
-  /** Set if several members lead different Raft clusters. */
-  readonly splitBrain: readonly Finding[];
   readonly missingPods: MissingPods;
   /** Why the disks do not open. It stops nothing, since members have to be replaced once the key is there. */
   readonly keyProblem: string | undefined;
@@ -115,12 +111,10 @@ async function observeServers(
   if (mode.name === 'restoring') return { ...common, isSetUp: true, members: pods };
   const members = await checkCertificates(ctx, pods, secrets);
   const setUp = await observeSetUp(ctx);
-  const leadership = await observeLeadership(ctx, members);
   const running = {
     secrets,
     setUp,
-    leadership,
-    splitBrain: splitFindings(leadership.states),
+    leadership: await observeLeadership(ctx, members),
     missingPods: await checkMissingPods(ctx),
     keyProblem: await keptKeyProblem(ctx),
   };

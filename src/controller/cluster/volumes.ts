@@ -69,12 +69,10 @@ export async function deleteVolumes(
 }
 
 /** Expands the volumes to the size in the spec, and reports a storage class that does not allow it. */
-export async function growVolumes({ operator, names, spec, signal }: ClusterContext): Promise<Finding[]> {
+export async function growVolumes(ctx: ClusterContext): Promise<Finding[]> {
+  const { operator, spec, signal } = ctx;
   const { size } = spec.storage;
-  const small = memberNames(names.members, spec.replicas)
-    .map((member) => claimOf(operator, names, member))
-    .filter((claim) => claim !== undefined)
-    .filter((claim) => bytesOf(sizeOf(claim) ?? size) < bytesOf(size));
+  const small = wantedClaims(ctx).filter((claim) => bytesOf(sizeOf(claim) ?? size) < bytesOf(size));
   for (const claim of small) {
     const patch = { spec: { resources: { requests: { storage: size } } } };
     try {
@@ -89,11 +87,11 @@ export async function growVolumes({ operator, names, spec, signal }: ClusterCont
 }
 
 /** Describes a volume whose expansion was requested, and has not happened yet. */
-export function growingVolume({ operator, names, spec }: ReadContext): string | undefined {
-  const { size } = spec.storage;
-  const small = memberNames(names.members, spec.replicas)
-    .map((member) => claimOf(operator, names, member))
-    .find((claim) => bytesOf(claim?.status?.capacity?.storage ?? size) < bytesOf(size));
+export function growingVolume(ctx: ReadContext): string | undefined {
+  const { size } = ctx.spec.storage;
+  const small = wantedClaims(ctx).find(
+    (claim) => bytesOf(claim.status?.capacity?.storage ?? size) < bytesOf(size),
+  );
   if (small === undefined) return undefined;
   const { capacity, conditions = [] } = small.status ?? {};
   const why = conditions.find(({ message }) => message)?.message ?? 'its storage has not expanded it yet';
@@ -101,16 +99,21 @@ export function growingVolume({ operator, names, spec }: ReadContext): string | 
 }
 
 /** Reports volumes that are larger than the spec requests. It blocks nothing, so the user can set the size back. */
-export function shrinkFinding({ operator, names, spec }: ReadContext): Finding | undefined {
-  const { size } = spec.storage;
-  const large = memberNames(names.members, spec.replicas)
-    .map((member) => claimOf(operator, names, member))
-    .find((claim) => claim !== undefined && isLarger(claim, size));
+export function shrinkFinding(ctx: ReadContext): Finding | undefined {
+  const { size } = ctx.spec.storage;
+  const large = wantedClaims(ctx).find((claim) => isLarger(claim, size));
   if (large === undefined) return undefined;
   const message =
     `spec.storage.size: volumes cannot shrink, and ${large.metadata.name} stays at ${sizeOf(large) ?? ''}. ` +
     'Set that size, or restore a backup into a new cluster with smaller volumes';
   return { type: 'Stalled', status: 'False', reason: 'StorageCannotShrink', message };
+}
+
+/** The claims of the members that the spec asks for, as far as they exist. */
+function wantedClaims({ operator, names, spec }: ReadContext): Stored<PersistentVolumeClaim>[] {
+  return memberNames(names.members, spec.replicas).flatMap(
+    (member) => claimOf(operator, names, member) ?? [],
+  );
 }
 
 /** Whether both request and capacity are larger: some storage rounds up, and a failed expansion changes only the request. */

@@ -38,7 +38,7 @@ export function adviceFor(state: ClusterState, members: readonly Member[]): Advi
     // The advice on the seal key already covers that stall.
     ...(stalledByKey(state) === undefined ? adviceOnCluster(conditions, subject, facts) : []),
     ...adviceOnRotation(state, subject),
-    ...adviceOnGrowth(state, subject, true),
+    ...adviceOnGrowth(state, subject),
     // Before any advice to back up: the cluster may be empty by mistake.
     ...adviceOnPredecessor(state, conditions.get('PredecessorBackups'), subject),
     ...adviceOnEmptyStart(state, subject),

@@ -1,5 +1,6 @@
 import { isInitProgressing } from '../../api/cluster/init-from.ts';
 import type { RotationStatus } from '../../api/cluster/unseal-rotation.ts';
+import type { Condition } from '../../api/condition.ts';
 import { shellWord } from '../../base/shell.ts';
 import { regularBackups } from '../../model/backup/history.ts';
 import { EMERGENCY_LOGIN } from '../../model/emergency-login.ts';
@@ -31,7 +32,7 @@ export function hintsFor(state: ClusterState): Advice[] {
     ...hintsOnStart(state, subject),
     ...hintOnRestore(state, subject),
     ...(rotation && !isOverdue(rotation, state) ? [describeRotation(rotation, subject)] : []),
-    ...adviceOnGrowth(state, subject, false),
+    ...hintOnGrowth(state, subject),
     ...hintOnEarlierKeys(state, subject),
     ...hintOnPause(subject),
     ...hintOnSchedule(subject),
@@ -49,15 +50,23 @@ export function hintOnReadiness(state: ClusterState, attention: readonly Advice[
     : [];
 }
 
-/**
- * Advice on a volume that is smaller than the spec requests.
- * @param isLate whether to give it for an expansion that is overdue, or for one that is not
- */
-export function adviceOnGrowth({ cluster, now }: ClusterState, subject: Subject, isLate: boolean): Advice[] {
-  const growth = cluster.status?.conditions?.find(({ reason }) => reason === 'VolumeGrowing');
-  if (growth === undefined || now.getTime() - Date.parse(growth.lastTransitionTime) > OVERDUE !== isLate)
-    return [];
-  return [{ says: growth.message, commands: commandsFor(growth.reason, subject) }];
+/** Advice on a volume that does not reach the size in the spec. */
+export function adviceOnGrowth(state: ClusterState, subject: Subject): Advice[] {
+  const growth = unfinishedGrowth(state);
+  return growth && isLongAgo(growth.lastTransitionTime, state) ? [describeGrowth(growth, subject)] : [];
+}
+
+function hintOnGrowth(state: ClusterState, subject: Subject): Advice[] {
+  const growth = unfinishedGrowth(state);
+  return growth && !isLongAgo(growth.lastTransitionTime, state) ? [describeGrowth(growth, subject)] : [];
+}
+
+function unfinishedGrowth({ cluster }: ClusterState): Condition | undefined {
+  return cluster.status?.conditions?.find(({ reason }) => reason === 'VolumeGrowing');
+}
+
+function describeGrowth({ reason, message }: Condition, subject: Subject): Advice {
+  return { says: message, commands: commandsFor(reason, subject) };
 }
 
 /** Advice on a rotation of the seal key that does not end. */
@@ -74,8 +83,12 @@ function unfinishedRotation({ cluster: { status } }: ClusterState): RotationStat
   return rotation.phase === 'Failed' && isRehearsed ? undefined : rotation;
 }
 
-function isOverdue({ phase, started }: RotationStatus, { now }: ClusterState): boolean {
-  return !isFinal(phase) && now.getTime() - Date.parse(started) > OVERDUE;
+function isOverdue({ phase, started }: RotationStatus, state: ClusterState): boolean {
+  return !isFinal(phase) && isLongAgo(started, state);
+}
+
+function isLongAgo(time: string, { now }: ClusterState): boolean {
+  return now.getTime() - Date.parse(time) > OVERDUE;
 }
 
 function describeRotation({ phase, from, to, message }: RotationStatus, { kubectl, names }: Subject): Advice {

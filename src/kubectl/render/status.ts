@@ -94,9 +94,9 @@ function memberLine(member: ShownMember, common: string | undefined): string {
 
 function sealIn({ seal, members, unseen }: Overview): string {
   if (unseen.includes('pods')) return seal;
-  if (members.every(({ leaving }) => leaving)) return `${seal}; no member runs`;
   // A member seals itself when it stops.
   const staying = members.filter(({ leaving }) => !leaving);
+  if (staying.length === 0) return `${seal}; no member runs`;
   const exceptions = (['sealed', UNOPENED, 'not known yet'] as const).flatMap((state) => {
     const pods = staying.filter((member) => sealStateOf(member) === state).map(({ pod }) => pod);
     return pods.length === 0 ? [] : [`${state}: ${pods.join(', ')}`];

@@ -99,10 +99,15 @@ function failureOf(end: JobCondition, remains: Remains, reported: Cause | undefi
   return end.type === 'Complete' ? undefined : unreportedCause(end, remains);
 }
 
-function endOf(job: Stored<Job>, { pod, terminated }: Remains, now: Date): JobCondition | undefined {
-  const end = job.status?.conditions?.find(
+/** The condition by which Kubernetes has ended a Job. Its outcome may be known earlier. */
+export function finalConditionOf({ status }: Stored<Job>): JobCondition | undefined {
+  return status?.conditions?.find(
     ({ type, status: is }) => (type === 'Complete' || type === 'Failed') && is === 'True',
   );
+}
+
+function endOf(job: Stored<Job>, { pod, terminated }: Remains, now: Date): JobCondition | undefined {
+  const end = finalConditionOf(job);
   if (terminated !== undefined && !restarts(job, terminated, pod)) {
     const type = terminated.exitCode === 0 ? 'Complete' : 'Failed';
     return {

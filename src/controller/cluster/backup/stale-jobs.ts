@@ -1,5 +1,5 @@
-import { isTrue } from '../../../kube/conditions.ts';
 import { CronJob } from '../../../kube/kinds.ts';
+import { finalConditionOf } from '../../../model/backup/job-outcome.ts';
 import { digestOf } from '../../../model/seal-keys.ts';
 import { isCounted, isStuck, type Run } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -49,7 +49,7 @@ export function handOverSteps(runs: readonly Run[]): Step[] {
   return runs
     .filter(isOfCronJob)
     .filter(({ job }) => !job.metadata.ownerReferences?.some(({ controller }) => controller))
-    .filter(({ job }) => ['Complete', 'Failed'].some((type) => isTrue(job.status?.conditions, type)))
+    .filter(({ job }) => finalConditionOf(job) !== undefined)
     .map(({ job }) => ({ action: 'handOverJob', job }));
 }
 

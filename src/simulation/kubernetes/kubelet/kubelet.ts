@@ -19,12 +19,12 @@ export class Kubelet {
 
   /** The container of a pod, also one that has ended. */
   containerOf(ref: Ref): Container | undefined {
-    return this.#workers.get(this.#context.api.get(Pod, ref)?.metadata.uid ?? '')?.container;
+    return this.#workerOf(ref)?.container;
   }
 
   /** Treats a pod as if it were alone on a node that has died. */
   killNodeOf(ref: Ref): void {
-    this.#workers.get(this.#context.api.get(Pod, ref)?.metadata.uid ?? '')?.die();
+    this.#workerOf(ref)?.die();
   }
 
   /** Starts and stops containers, as the pods ask. */
@@ -44,6 +44,10 @@ export class Kubelet {
       if (worker === undefined) this.#schedule(pod);
       else worker.sync(pod);
     }
+  }
+
+  #workerOf(ref: Ref): PodWorker | undefined {
+    return this.#workers.get(this.#context.api.get(Pod, ref)?.metadata.uid ?? '');
   }
 
   #mountsSecret(pod: Stored<Pod>, key: string): boolean {
