@@ -76,7 +76,7 @@ NOT-2: A URL that hangs, redirects or fails changes no exit code, and is never s
 KEY-1: --as-of and source.asOf read a versioned S3 bucket as it was then, whatever was deleted, overwritten or added since.
 KEY-2: Backups that vanish or are overwritten raise the condition BackupsIntact and an alert, unless retention or prune did it.
 KEY-3: check reports what protects the bucket, and prints policies with which backups cannot delete and stay green.
-DRILL-1: A secret that was deleted before the latest backup comes back with the one command of docs/disasters.md.
+DRILL-1: A secret that was deleted before the latest backup comes back with the one command of docs/outage/disasters.md.
 DRILL-2: A deleted folder comes back with one command, and what was written since stays.
 DRILL-3: A disabled KV engine comes back with one command, with its secrets and its configuration.
 DRILL-4: A member whose volume is lost gets a new one, and all the data, with the command that status prints.
@@ -132,5 +132,5 @@ ACCESS-1: An emergency token cannot be renewed, is readable only by its requeste
 ACCESS-2: An emergency login needs the right to edit the cluster, and gives no token without an event, which names the user where Kubernetes has verified the name.
 ACCESS-3: Setting emergencyLogin to false removes the login from OpenBao, and the operator does not bring it back without an administrator's token.
 ACCESS-4: An upgrade of the operator adds no rights in existing data; the emergency login is created when a person asks for it.
-ACCESS-5: An application in another namespace logs in with its ServiceAccount as docs/applications.md shows, also after a restore.
+ACCESS-5: An application in another namespace logs in with its ServiceAccount as docs/run/applications.md shows, also after a restore.
 ACCESS-6: The token of kubectl openbao login is revoked when its shell ends, and tokens that were created with it stay valid.

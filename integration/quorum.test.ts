@@ -77,7 +77,7 @@ async function shell(name: string, script: string): Promise<string> {
 
 /** The `sh` blocks of the section for servers without the operator. */
 async function readManual() {
-  const page = await readFile(new URL('../docs/quorum.md', import.meta.url), 'utf8');
+  const page = await readFile(new URL('../docs/outage/quorum.md', import.meta.url), 'utf8');
   const section = page.slice(page.indexOf('## Servers without the operator'));
   const blocks = [...section.matchAll(/```sh\n([^`]+)```/g)].map(([, script = '']) => script);
   expect(blocks).toHaveLength(4);

@@ -51,7 +51,7 @@ function settings(): string {
   return [
     '# Settings of backup-executor',
     MADE,
-    'A flag takes precedence over its variable, and that over the [configuration file](../backup-executor.md#back-up), whose keys are the ' +
+    'A flag takes precedence over its variable, and that over the [configuration file](../servers/set-up.md#back-up), whose keys are the ' +
       'flags without their dashes. `backup-executor COMMAND --help` shows the flags of one command.',
     '| flag | variable | field of an OpenBaoCluster | description | default |\n| --- | --- | --- | --- | --- |\n' +
       rows.map((row) => row.trim()).join('\n'),
@@ -107,7 +107,7 @@ function api(): string {
 }
 
 /** The guide of upgrades, whose examples go from the default version to the patch after it. */
-const UPGRADES = (await readFile('docs/upgrades.md', 'utf8')).replaceAll(
+const UPGRADES = (await readFile('docs/run/upgrades.md', 'utf8')).replaceAll(
   /(?<="version":"|^ *version: |openbao\/openbao:)\d+\.\d+\.\d+/gm,
   laterVersion(1, DEFAULT_OPENBAO_VERSION),
 );
@@ -136,7 +136,7 @@ async function files(): Promise<[path: string, text: string][]> {
     ...(await Promise.all(formatted)),
     ['chart/values.yaml', VALUES_FILE],
     ['chart/templates/_helpers.tpl', HELPERS],
-    ['docs/upgrades.md', UPGRADES],
+    ['docs/run/upgrades.md', UPGRADES],
     ['docs/reference/images.txt', `${Object.values(IMAGES_NEEDED).join('\n')}\n`],
     ...KINDS.map((kind): [string, string] => [`chart/templates/crds/${kind.plural}.yaml`, crdTemplate(kind)]),
   ];

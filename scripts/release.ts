@@ -1,5 +1,5 @@
 /**
- * Makes a release in two steps, with `make conformance` between them: see docs/releasing.md.
+ * Makes a release in two steps, with `make conformance` between them: see docs/contributing/releasing.md.
  *
  * `node scripts/release.ts` builds the candidate: files in `release/`, and images on the engine.
  * `node scripts/release.ts ghcr.io/example` publishes and signs that candidate, if its verdict allows it.

@@ -13,9 +13,9 @@ import { shared } from '../servers/shared.ts';
 
 const server = shared(() => MinioServer.start());
 
-/** The example in docs/stores.md that has this field at its top. */
+/** The example in docs/back-up/stores.md that has this field at its top. */
 async function example(field: string): Promise<unknown> {
-  const page = await readFile('docs/stores.md', 'utf8');
+  const page = await readFile('docs/back-up/stores.md', 'utf8');
   const blocks = [...page.matchAll(/```json\n(.*?)```/gs)].map(([, text = '']) => JSON.parse(text) as object);
   return blocks.find((block) => field in block);
 }

@@ -15,7 +15,7 @@ test.each([
   ['src/simulation/history/history.ts', 'scripts/simulation/seeds.test.ts'],
   ['scripts/simulate.ts', 'scripts/simulation/seeds.test.ts'],
   ['scripts/testing/jest.ts', 'scripts/testing/run-tests.test.ts'],
-  ['docs/disasters.md', 'scripts/docs/disasters.test.ts'],
+  ['docs/outage/disasters.md', 'scripts/docs/disasters.test.ts'],
   ['Makefile', 'scripts/ci/workflows.test.ts'],
   ['integration/quorum.test.ts', 'scripts/conformance/conformance.test.ts'],
   ['integration/quorum.test.ts', 'scripts/testing/selection.test.ts'],

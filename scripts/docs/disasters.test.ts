@@ -9,7 +9,9 @@ const disasters = await readDisasters();
 
 test('the table has each disaster in order, with the number of its commands and a time', () => {
   const rows = [
-    ...read('docs/disasters.md').matchAll(/^\|[^|]+\| \[(.+?)\]\S+ +\| (\d+) +\|[^|]+\| [1-9][\d /]*\|$/gm),
+    ...read('docs/outage/disasters.md').matchAll(
+      /^\|[^|]+\| \[(.+?)\]\S+ +\| (\d+) +\|[^|]+\| [1-9][\d /]*\|$/gm,
+    ),
   ];
   expect(rows.map(([, title, commands]) => [title, Number(commands)])).toEqual(
     disasters.map(({ title, commands }) => [title, commands]),
@@ -23,5 +25,5 @@ test('each disaster has one drill', () => {
 });
 
 test('the README leads to the page', () => {
-  expect(read('README.md')).toContain('](docs/disasters.md)');
+  expect(read('README.md')).toContain('](docs/outage/disasters.md)');
 });

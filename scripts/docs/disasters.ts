@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-const PAGE = join(import.meta.dirname, '../../docs/disasters.md');
+const PAGE = join(import.meta.dirname, '../../docs/outage/disasters.md');
 
-/** A section of docs/disasters.md that has commands. */
+/** A section of docs/outage/disasters.md that has commands. */
 export interface Disaster {
   /** Its heading. */
   readonly title: string;

@@ -24,7 +24,7 @@ test('the reference explains every event', () => {
 });
 
 /** The pages that people read, by their paths. */
-const pages = globSync('{*,docs/*,docs/{decisions,reference,runbooks}/*}.md', { cwd: ROOT });
+const pages = globSync('{*,docs/**/*}.md', { cwd: ROOT });
 
 /** What a link to a page may lead to: its headings, as GitHub names them. */
 const headings = (page: string): string[] =>
@@ -50,12 +50,14 @@ test('every section of the manual that a message names exists', () => {
   const code = globSync('src/**/*.ts', { cwd: ROOT }).map(read).join('\n');
   const named = [...code.matchAll(/manual shows[^"]* under \\?"(.*?)\\?"/g)];
   expect(named).not.toHaveLength(0);
-  const manual = globSync('docs/*.md', { cwd: ROOT }).map(read).join('\n');
+  const manual = globSync('docs/**/*.md', { cwd: ROOT }).map(read).join('\n');
   for (const [, section = ''] of named) expect(manual).toContain(`# ${section}\n`);
 });
 
 test('troubleshooting has every cause of failure, and no other', () => {
   const unreported = [...read('src/model/backup/job-failure.ts').matchAll(CODE)].map(([, code = '']) => code);
-  const rows = [...read('docs/troubleshooting.md').matchAll(/^\| `([a-z-]+)`/gm)].map(([, code]) => code);
+  const rows = [...read('docs/reference/failure-codes.md').matchAll(/^\| `([a-z-]+)`/gm)].map(
+    ([, code]) => code,
+  );
   expect(rows.sort()).toEqual([...new Set([...Object.keys(FAILURES), ...unreported, REPORT_LOST])].sort());
 });

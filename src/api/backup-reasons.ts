@@ -9,12 +9,12 @@ export const BACKUP_CONDITIONS = {
       Proven: 'The last run made a verified backup.',
       SealKeyMissing:
         'The Secret with the seal key is gone, or the latest backup needs a key that the cluster does not have. Restart no member: ' +
-        '[copy the key from a running one](../seal-key.md#the-secret-with-the-seal-key-is-gone).',
+        '[copy the key from a running one](../run/seal-key.md#the-secret-with-the-seal-key-is-gone).',
       BackupMissing: 'The latest backup is not in the bucket. Back up now, and find out who deleted it.',
       BackupDamaged: 'The latest backup is in the bucket, but cannot be restored. Back up now.',
       TooOld: 'The schedule is suspended or not set, and the latest backup is more than seven days old.',
       LastRunFailed:
-        'The last run failed, or could not delete old backups: see its [failure code](../troubleshooting.md#failure-codes).',
+        'The last run failed, or could not delete old backups: see its [failure code](failure-codes.md#failure-codes).',
       Late: 'A scheduled backup is missing ten minutes after `timeout`: see the [runbook](../runbooks/backup-late.md).',
       PodStuck: 'The pod of a run cannot start. Run `kubectl describe pod` for the pod in the message.',
       ScheduleNotValid:
@@ -32,8 +32,10 @@ export const BACKUP_CONDITIONS = {
       NotApplied:
         'The CronJob has a variable of others that sends backups elsewhere. Or the cluster is paused or stalled, and its CronJob is missing or differs from `spec.backup`.',
       SecretNotUsable: 'A Secret, or a key in it, is missing. Create it in the namespace of the cluster.',
-      RoleMissing: 'OpenBao has no such role at `auth/jwt`. [Create it](../backups.md#the-login-of-backups).',
-      AudienceMismatch: 'The role expects another audience. [Use the same](../backups.md#the-audience).',
+      RoleMissing:
+        'OpenBao has no such role at `auth/jwt`. [Create it](../back-up/backups.md#the-login-of-backups).',
+      AudienceMismatch:
+        'The role expects another audience. [Use the same](../back-up/backups.md#the-audience).',
       SubjectMismatch:
         'The role is bound to another ServiceAccount, as after a restore from a cluster with another name. Bind it to the one in ' +
         'the message.',
@@ -43,9 +45,9 @@ export const BACKUP_CONDITIONS = {
       Unreachable:
         'The pods of backups do not reach a leader: check addresses, network policies and the seal.',
       NetworkClosed:
-        'Profile `Hardened` blocks egress of backups. Set [`network.allow.storage`](../production.md#network-policies).',
+        'Profile `Hardened` blocks egress of backups. Set [`network.allow.storage`](../run/production.md#network-policies).',
       TargetNotUsable:
-        'The bucket does not exist, does not respond, or refuses access: see its [failure code](../troubleshooting.md#object-store).',
+        'The bucket does not exist, does not respond, or refuses access: see its [failure code](failure-codes.md#object-store).',
       PodStuck:
         'A pod cannot start: image, node or quota. Run `kubectl describe pod` for the pod in the message.',
       ScheduleNotValid: '`schedule` or `timeZone` is not valid. Correct it.',
@@ -57,21 +59,21 @@ export const BACKUP_CONDITIONS = {
   },
   BackupRestorable: {
     description:
-      'Whether a [rehearsal](../rehearsals.md) has restored a recent backup. Only with `spec.backup.rehearsal`.',
+      'Whether a [rehearsal](../back-up/rehearsals.md) has restored a recent backup. Only with `spec.backup.rehearsal`.',
     reasons: {
       Opened: 'A sandbox has unsealed a backup with the current seal key.',
       NotOpened:
         'The backup is complete and a server accepts it, but nothing could unseal it: the message describes what is missing, such as ' +
-        '[unseal keys](../rehearsals.md#seals) that only people have.',
+        '[unseal keys](../back-up/rehearsals.md#seals) that only people have.',
       NotRehearsed:
         'No rehearsal has opened a backup yet, or the seal keys have changed since. Rehearse on demand.',
       BackupDamaged:
         'The latest backup cannot be used. Back up now, and see the [runbook](../runbooks/backup-not-restorable.md).',
       BackupMissing: 'See `BackupHealthy`.',
       OlderBackupDamaged:
-        'The latest backup passed, but an [older one](../backups.md#verify-old-backups) is damaged or unreadable.',
+        'The latest backup passed, but an [older one](../back-up/backups.md#verify-old-backups) is damaged or unreadable.',
       RehearsalFailed:
-        'The last rehearsal failed. The message has its [failure code](../troubleshooting.md#failure-codes) and the fix.',
+        'The last rehearsal failed. The message has its [failure code](failure-codes.md#failure-codes) and the fix.',
       SealKeyMissing:
         'The latest backup needs a seal key that the cluster does not have. See `BackupHealthy`.',
       PodStuck:
@@ -84,14 +86,14 @@ export const BACKUP_CONDITIONS = {
   },
   BackupCopied: {
     description:
-      'Whether all [copies](../copies.md) are up to date. Only with `spec.backup.copies`. Nothing waits for it; see the ' +
+      'Whether all [copies](../back-up/protect-backups.md) are up to date. Only with `spec.backup.copies`. Nothing waits for it; see the ' +
       '[runbook](../runbooks/copy-failing.md).',
     reasons: {
       Copied: 'Each has the latest backup, or is receiving it.',
       Copying: 'The first run of a copy has not ended yet.',
       NothingToCopy: 'No backup is known in the first store.',
       CopyFailed:
-        'The last run failed, and is repeated. The message has its [failure code](../troubleshooting.md#failure-codes) and the fix.',
+        'The last run failed, and is repeated. The message has its [failure code](failure-codes.md#failure-codes) and the fix.',
       BackupSkipped:
         'A backup is damaged, or the copy has another object with its key. All others were copied.',
       CopyBehind: 'A backup has been waiting for longer than `timeout` allows a run.',

@@ -53,21 +53,21 @@ export const CLUSTER_CONDITIONS = {
         'initialization starts over with an empty volume.',
       DataMissing:
         'The volumes of all members were lost. Recover them, or ' +
-        '[rebuild the cluster from a backup](../disasters.md#all-volumes-are-lost).',
+        '[rebuild the cluster from a backup](../outage/disasters.md#all-volumes-are-lost).',
       QuorumLost:
         'Most members have lost their data, so no leader can be elected. The message names the member that still has it. Delete no ' +
-        'volume: run [`kubectl openbao rescue`](../quorum.md).',
+        'volume: run [`kubectl openbao rescue`](../outage/quorum.md).',
       LastCopy:
         'The volume of a member is being deleted, and the other members may not have its data. ' +
-        '[Save it](../troubleshooting.md#a-volume-is-being-deleted-and-holds-the-only-copy).',
+        '[Save it](failure-codes.md#a-volume-is-being-deleted-and-holds-the-only-copy).',
       SeveralClusters:
         'Members were initialized separately and have different data. Decide which data to keep, then delete the volumes and pods ' +
         'of the other members.',
       OldVolume:
         'A member has a volume that may be from before a rescue, and is kept stopped. ' +
-        '[Give it an empty one](../quorum.md#an-old-disk-returns).',
+        '[Give it an empty one](../outage/quorum.md#an-old-disk-returns).',
       OtherData:
-        'The disk of a member has other data than the cluster, and the member is kept stopped. [Decide which to keep](../restore.md#kept-disks).',
+        'The disk of a member has other data than the cluster, and the member is kept stopped. [Decide which to keep](../outage/restore.md#kept-disks).',
       NotJoined: 'See `MembersJoined`.',
       ForeignData:
         'A volume contains data of an OpenBao that this cluster did not initialize. Delete the volume and its pod if you do not ' +
@@ -79,7 +79,7 @@ export const CLUSTER_CONDITIONS = {
       MemberStuck:
         'A change did not reach all members within five minutes. The message names the member and the problem.',
       NoTenant:
-        'The operator has no permissions in this namespace: see [Production](../production.md#permissions).',
+        'The operator has no permissions in this namespace: see [Production](../run/production.md#permissions).',
     },
   },
   OperatorAccess: {
@@ -88,12 +88,12 @@ export const CLUSTER_CONDITIONS = {
       LoggedIn: 'It can.',
       Unreachable: 'No leader responds to the operator: check the pods and network policies.',
       LoginRefused:
-        'Its login was changed, or is [that of another cluster](../restore.md#access-after-a-restore-from-another-cluster). Members ' +
+        'Its login was changed, or is [that of another cluster](../outage/restore.md#access-after-a-restore-from-another-cluster). Members ' +
         'keep serving, but cannot be removed.',
     },
   },
   EmergencyLoginReady: {
-    description: 'Whether OpenBao has the [emergency login](../clusters.md#locked-out).',
+    description: 'Whether OpenBao has the [emergency login](../run/clusters.md#locked-out).',
     reasons: {
       Available: 'It has.',
       SwitchedOff: '`spec.emergencyLogin` is `false`, and OpenBao has no such login.',
@@ -121,7 +121,7 @@ export const CLUSTER_CONDITIONS = {
       AwaitingVote:
         'A new member has no vote yet (`Unknown`), which takes 10 to 20 seconds. Until then the cluster is not `Ready`.',
       Behind:
-        'A member is ready, and lacks the data of the leader (`Unknown`). It is catching up, or [cut off](../nodes.md). The cluster is not `Ready`.',
+        'A member is ready, and lacks the data of the leader (`Unknown`). It is catching up, or [cut off](../run/nodes.md). The cluster is not `Ready`.',
       NotJoined:
         'A member was removed from the Raft cluster and is running again with stale data. Delete its volume and pod.',
     },
@@ -139,29 +139,29 @@ export const CLUSTER_CONDITIONS = {
   },
   ...BACKUP_CONDITIONS,
   Upgraded: {
-    description: 'How far an [upgrade](../upgrades.md) is.',
+    description: 'How far an [upgrade](../run/upgrades.md) is.',
     reasons: {
       UpToDate: 'All members run the version of the spec.',
       Replacing:
         'Members are being replaced. The message counts them, and describes what the next one waits for.',
       MemberStuck:
         'A new member is not becoming ready. The upgrade is paused, and the other members keep serving. Fix the problem in the ' +
-        'message, or [roll back](../upgrades.md#roll-back).',
+        'message, or [roll back](../run/upgrades.md#roll-back).',
       Snapshot: 'The backup is being made.',
       SnapshotFailed:
         'The backup failed, so no member is replaced. Fix the problem in the message: the upgrade then continues.',
       SealKeyRotating:
-        'The upgrade waits for the [rotation of the seal key](../seal-key.md#rotate-it), for at most 15 minutes.',
+        'The upgrade waits for the [rotation of the seal key](../run/seal-key.md#rotate-it), for at most 15 minutes.',
       BackupRunning: 'The upgrade waits for another backup.',
       MembersMissing: 'Not all members are ready. Fix the one in the message first.',
       NoLeader:
         'Without a leader no backup can be made. Fix that, or set `preUpgradeSnapshot: false` if the new version is the fix.',
       Downgrade:
-        'The data was written by a newer version. [Roll back](../upgrades.md#roll-back) with a backup. Also sets `Stalled`.',
+        'The data was written by a newer version. [Roll back](../run/upgrades.md#roll-back) with a backup. Also sets `Stalled`.',
       SealNeedsPlugin:
-        'The new version does not include the seal of the cluster: configure [its plugin](../production.md#seal-plugins). Also sets `Stalled`.',
+        'The new version does not include the seal of the cluster: configure [its plugin](../run/production.md#seal-plugins). Also sets `Stalled`.',
       BlueGreenImpossible:
-        'Blue/green cannot upgrade to [this version](../upgrades.md#bluegreen). Also sets `Stalled`.',
+        'Blue/green cannot upgrade to [this version](../run/upgrades.md#bluegreen). Also sets `Stalled`.',
       LoginRefused:
         'Blue/green: the operator cannot log in to OpenBao, see `OperatorAccess`. `RollingUpdate` works without.',
       Unreachable:
@@ -181,7 +181,7 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   ProductionReady: {
-    description: 'What a cluster lacks for [production](../production.md). It changes nothing.',
+    description: 'What a cluster lacks for [production](../run/production.md). It changes nothing.',
     reasons: {
       Complete: 'It lacks nothing.',
       Incomplete: 'The message lists what it lacks, field by field.',

@@ -1,4 +1,4 @@
-# The open faults of the product, each with a short history. See docs/simulation.md.
+# The open faults of the product, each with a short history. See docs/contributing/simulation.md.
 # Play one: make simulate REPLAY=ID
 
 - id: same-verdict/plugin-takes-refused

@@ -1,4 +1,4 @@
-# Faults that are put into the product's source, each with the violation that has to follow. See docs/simulation.md.
+# Faults that are put into the product's source, each with the violation that has to follow. See docs/contributing/simulation.md.
 # Play them: make simulate REPLAY=planted
 
 - id: latest/older-data

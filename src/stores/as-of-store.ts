@@ -25,7 +25,7 @@ export class AsOfStore implements ObjectStore {
         'config',
         `--as-of: works only with versioned S3 buckets, not with ${live.location}`,
         {
-          hint: 'Undelete the backups with the tools of the provider (see docs/stolen-key.md), and select one with --before (source.before in an OpenBaoRestore or spec.initFrom).',
+          hint: 'Undelete the backups with the tools of the provider (see docs/back-up/stolen-key.md), and select one with --before (source.before in an OpenBaoRestore or spec.initFrom).',
         },
       );
     }

@@ -18,7 +18,7 @@ afterAll(() => installOperator());
 
 /** The commands of the page, for this cluster's namespace and the images that the node has. */
 async function blocksOfPage(): Promise<string[]> {
-  const page = await readFile(join(import.meta.dirname, '../../../docs/applications.md'), 'utf8');
+  const page = await readFile(join(import.meta.dirname, '../../../docs/run/applications.md'), 'utf8');
   return [...page.matchAll(/^```sh\n([^]*?)^```$/gm)].map(([, block = '']) =>
     block
       .replace(/(?<=\{|--namespace=|bao\.)default/g, space().name)

@@ -4,7 +4,7 @@ import { VERSIONS } from '../../../emulators/versions.ts';
 import { readDisasters } from '../../../scripts/docs/disasters.ts';
 import type { Terminal, Typing } from '../harness/terminal.ts';
 
-/** One line of JSON for each drill that has passed. The times of docs/disasters.md come from here. */
+/** One line of JSON for each drill that has passed. The times of docs/outage/disasters.md come from here. */
 const RESULTS = 'test-results/drills.jsonl';
 
 /** How {@link drill} runs. Without `replies`, it confirms what the plugin asks about the cluster `bao`. */
@@ -21,13 +21,14 @@ const CONFIRMATIONS = [
 ] as const;
 
 /**
- * Runs the commands of a section of docs/disasters.md as they stand there, verifies the result, and records the time.
+ * Runs the commands of a section of docs/outage/disasters.md as they stand there, verifies the result, and records the time.
  * @param title the heading of the section
  * @returns what the commands have printed
  */
 export async function drill(terminal: Terminal, title: string, options: DrillOptions): Promise<string> {
   const disaster = (await readDisasters()).find((section) => section.title === title);
-  if (disaster === undefined) throw new Error(`docs/disasters.md has no section "${title}" with commands`);
+  if (disaster === undefined)
+    throw new Error(`docs/outage/disasters.md has no section "${title}" with commands`);
   const started = performance.now();
   const script = await diagnose(terminal, disaster.script, options.repair);
   const { code, output } = await terminal.type(script, { replies: CONFIRMATIONS, ...options });

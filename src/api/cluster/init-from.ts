@@ -68,7 +68,7 @@ export function isInitProgressing({ reason }: { readonly reason: string }): bool
 export const INIT_CONDITIONS = {
   Initialized: {
     description:
-      'Only with [`spec.initFrom`](../restore.md#back-from-git): whether the cluster has its first data. Until then it is not ready, ' +
+      'Only with [`spec.initFrom`](../outage/restore.md#back-from-git): whether the cluster has its first data. Until then it is not ready, ' +
       'makes no backup, and continues by itself once the cause is fixed.',
     reasons: {
       Searching: 'A Job looks for the backup, and verifies it.',
@@ -78,7 +78,8 @@ export const INIT_CONDITIONS = {
         'The store cannot be read, or its latest backup is damaged, deleted, ambiguous, or of another product or type of seal. The message has the cause and the fix.',
       NoBackup: 'The location has never had a backup. Correct it, or set `ifNone: Initialize`.',
       VersionTooOld: 'A newer OpenBao made the backup. Raise `spec.version`.',
-      SourceInUse: 'The old cluster [still makes backups](../restore.md#the-same-manifest-in-two-places).',
+      SourceInUse:
+        'The old cluster [still makes backups](../outage/restore.md#the-same-manifest-in-two-places).',
       Restoring: 'The first member starts, and the OpenBaoRestore `<cluster>-init` gives it the data.',
       RestoreFailed: 'That restore has failed. The message has the cause. It is retried.',
       Restored: 'The cluster has started with the backup in `status.initFrom`.',

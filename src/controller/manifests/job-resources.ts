@@ -14,7 +14,7 @@ const CPU_REQUEST = '100m';
 const EXECUTOR_MEMORY = 192;
 /** MiB that a sandbox requests if the members set no request. */
 const SERVER_MEMORY = 256;
-/** Bytes of memory that a sandbox needs for each byte of a backup: see docs/performance.md. */
+/** Bytes of memory that a sandbox needs for each byte of a backup: see docs/reference/performance.md. */
 const MEMORY_FACTOR = 4;
 /** MiB of that which are requested at most, so that the pod still finds a node. The limit covers all of it. */
 const MAX_DATA_REQUEST = 2_048;

@@ -71,7 +71,7 @@ async function locateInChild(
 function notKv(path: string, what: string): Partial<Miss> {
   const hint =
     'Only engines of type kv can be recovered, so it was not looked for. To read it, restore a backup into a second, isolated server: ' +
-    'see docs/restore.md#isolate-a-second-cluster. To get it back, restore a whole backup, which undoes all later changes.';
+    'see docs/outage/restore.md#isolate-a-second-cluster. To get it back, restore a whole backup, which undoes all later changes.';
   return { readPath: path, failure: { code: 'config', message: `${path}: ${what}`, hint } };
 }
 

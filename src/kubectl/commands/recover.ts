@@ -156,7 +156,7 @@ function notSearched(earlier: BackupStatus['earlierTargets'] = []): string[] {
   if (earlier.length === 0) return [];
   return [
     ...earlier.map((each) => `Not searched: ${describeEarlierTarget(each)}`),
-    'For one in the present bucket, add --backup=KEY. For another bucket, see docs/backups.md#change-the-bucket.',
+    'For one in the present bucket, add --backup=KEY. For another bucket, see docs/back-up/backups.md#change-the-bucket.',
   ];
 }
 

@@ -20,7 +20,7 @@ export function statusCommand({ connect, output }: Context): Command {
       'after',
       helpText({
         details:
-          'Changes nothing. Also checks the Secret of the seal key and whether the operator runs, if you may read them. With --output json and without CLUSTER it prints a list. It cannot see a deleted secret or a leaked key: docs/disasters.md has the commands for those.',
+          'Changes nothing. Also checks the Secret of the seal key and whether the operator runs, if you may read them. With --output json and without CLUSTER it prints a list. It cannot see a deleted secret or a leaked key: docs/outage/disasters.md has the commands for those.',
         examples: [
           { comment: 'Show the cluster of this namespace', command: 'kubectl openbao status' },
           { comment: 'List all clusters as JSON', command: 'kubectl openbao status -A -o json' },
@@ -46,7 +46,7 @@ export function statusCommand({ connect, output }: Context): Command {
 }
 
 const IF_LOST =
-  'If it was lost, apply its manifest with spec.initFrom, and run kubectl openbao seal-key load FILE: see docs/disasters.md.';
+  'If it was lost, apply its manifest with spec.initFrom, and run kubectl openbao seal-key load FILE: see docs/outage/disasters.md.';
 
 function describeEmpty(namespace: string | undefined): string {
   return namespace === undefined

@@ -10,7 +10,7 @@ import { ageOf, printable, wrap } from './text.ts';
 /** Width of the label column. */
 const LABEL = 10;
 
-const DISASTERS = 'Lost secrets, a leaked key and other disasters: docs/disasters.md';
+const DISASTERS = 'Lost secrets, a leaked key and other disasters: docs/outage/disasters.md';
 
 const STALE: Readonly<Record<NonNullable<Overview['stale']>, string>> = {
   OperatorDown: 'stale: the operator is down',
