@@ -10,19 +10,47 @@ import { noImportCircles } from './scripts/import-circles.ts';
 const ROOMS = {
   base: [],
   api: ['base'],
-  snapshot: ['base', 'api'],
-  history: ['base', 'api', 'snapshot'],
+  archive: ['base', 'api'],
+  history: ['base', 'api', 'archive'],
   stores: ['base', 'api'],
   openbao: ['base', 'api'],
-  sandbox: ['base', 'api', 'snapshot', 'openbao'],
+  sandbox: ['base', 'api', 'archive', 'openbao'],
   recovery: ['base', 'api', 'openbao'],
-  executor: ['base', 'api', 'recovery', 'snapshot', 'history', 'stores', 'openbao', 'sandbox'],
+  executor: ['base', 'api', 'recovery', 'archive', 'history', 'stores', 'openbao', 'sandbox'],
   telemetry: ['base'],
   kube: ['base', 'api', 'telemetry'],
-  model: ['base', 'api', 'snapshot', 'history', 'kube'],
-  controller: ['base', 'api', 'snapshot', 'history', 'openbao', 'kube', 'model', 'telemetry'],
+  model: ['base', 'api', 'archive', 'history', 'kube'],
+  'seal-keys': ['base', 'api', 'kube', 'model'],
+  health: ['base', 'api', 'archive', 'history', 'kube', 'model', 'seal-keys'],
+  advice: ['base', 'api', 'archive', 'history', 'kube', 'model', 'seal-keys', 'health'],
+  controller: [
+    'base',
+    'api',
+    'archive',
+    'history',
+    'openbao',
+    'kube',
+    'model',
+    'seal-keys',
+    'health',
+    'advice',
+    'telemetry',
+  ],
   provisioner: ['base', 'api', 'kube', 'telemetry'],
-  kubectl: ['base', 'api', 'recovery', 'snapshot', 'history', 'openbao', 'kube', 'model', 'telemetry'],
+  kubectl: [
+    'base',
+    'api',
+    'recovery',
+    'archive',
+    'history',
+    'openbao',
+    'kube',
+    'model',
+    'seal-keys',
+    'health',
+    'advice',
+    'telemetry',
+  ],
 };
 
 /** The folders inside a room. Each may import those before it; tests may import all. */
@@ -50,9 +78,12 @@ const closedTo = (room) => [
   'main',
 ];
 
-const roomWall = (room) => ({
-  regex: `^(\\.\\./)+(${closedTo(room).join('|')})(/|\\.ts$)`,
-  message: `src/${room} may import ${['itself', ...ROOMS[room]].join(', ')} and nothing else of ours.`,
+/** Rules that the executor shares with the other programs, in rooms that otherwise know Kubernetes. */
+const OPEN_FILES = { executor: ['health/backup-health.ts', 'seal-keys/key-file.ts'] };
+
+const roomWall = (room, open = OPEN_FILES[room] ?? []) => ({
+  regex: `^(\\.\\./)+${open.map((file) => `(?!${file}$)`).join('')}(${closedTo(room).join('|')})(/|\\.ts$)`,
+  message: `src/${room} may import ${['itself', ...ROOMS[room], ...open].join(', ')} and nothing else of ours.`,
 });
 
 const wall = (files, ...patterns) => ({ files, rules: { 'no-restricted-imports': ['error', { patterns }] } });
@@ -126,6 +157,11 @@ export default tseslint.config(
         },
       ],
     },
+  },
+  {
+    // A pure rule stands whole in one function, even if that has many branches.
+    files: ['src/{history,health,seal-keys,advice}/*.ts'],
+    rules: { complexity: ['error', 15] },
   },
   ...walls,
   {

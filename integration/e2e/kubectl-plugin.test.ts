@@ -9,7 +9,7 @@ import { run } from '../../scripts/run.ts';
 import { startProblemOf } from '../../src/model/members.ts';
 import { Job, Pod, Service, ServiceAccount } from '../../src/kube/kinds.ts';
 import type { Overview } from '../../src/kubectl/diagnosis/overview.ts';
-import { shortId } from '../../src/snapshot/short-id.ts';
+import { shortId } from '../../src/archive/short-id.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { followCard } from './harness/card.ts';

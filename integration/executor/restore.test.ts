@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../emulators/versions.ts';
-import { manifestKey } from '../../src/snapshot/keys.ts';
+import { manifestKey } from '../../src/archive/keys.ts';
 import { FaultProxy } from '../faults/proxy.ts';
 import { send } from '../servers/http.ts';
 import { MinioServer } from '../servers/minio.ts';

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { pack, snapshotFiles } from '../../src/snapshot/testing/generate.ts';
+import { pack, snapshotFiles } from '../../src/archive/testing/generate.ts';
 import { append, cutAfter, endAfter, flipByte, stallAfter, type BodyFault } from '../faults/body-faults.ts';
 import { FaultProxy, type Fault } from '../faults/proxy.ts';
 import { MinioServer } from '../servers/minio.ts';

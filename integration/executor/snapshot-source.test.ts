@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { BackupManifest } from '../../src/snapshot/manifest.ts';
+import type { BackupManifest } from '../../src/archive/manifest.ts';
 import { FaultProxy } from '../faults/proxy.ts';
 import { send } from '../servers/http.ts';
 import { MinioServer } from '../servers/minio.ts';

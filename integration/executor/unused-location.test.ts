@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { parseTarget } from '../../src/api/parse-target.ts';
-import { smallestPolicy } from '../../src/executor/operations/iam-policy.ts';
-import { manifestKey } from '../../src/snapshot/keys.ts';
+import { smallestPolicy } from '../../src/executor/operations/check/iam-policy.ts';
+import { manifestKey } from '../../src/archive/keys.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';

@@ -13,7 +13,7 @@ import { registerClusterMetrics } from '../../src/controller/run/metrics.ts';
 import { RunningCluster } from '../../src/controller/testing/running-cluster.ts';
 import { CronJob, Job, Pod, Secret } from '../../src/kube/kinds.ts';
 import { overviewOf } from '../../src/kubectl/diagnosis/overview.ts';
-import { jobFromCronJob } from '../../src/model/backup/job-from-cron-job.ts';
+import { jobFromCronJob } from '../../src/model/job-from-cron-job.ts';
 import { OpenBaoClusters } from '../../src/model/clusters.ts';
 
 const ref = (name: string) => ({ namespace: 'team', name });

@@ -6,7 +6,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { SNAPSHOT_POLICY } from '../../src/model/backup/login.ts';
+import { SNAPSHOT_POLICY } from '../../src/model/backup-login.ts';
 import { copyProgram } from '../sandbox/executor-container.ts';
 import { Authority, authority } from '../servers/certificates.ts';
 import { ForwardProxy } from '../servers/forward-proxy.ts';

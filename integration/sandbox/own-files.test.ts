@@ -2,7 +2,7 @@ import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from '@jest/globals';
-import { formatSealKeyFile } from '../../src/api/seal-key-file.ts';
+import { formatSealKeyFile } from '../../src/seal-keys/key-file.ts';
 import { parseConfiguration } from '../../src/sandbox/hcl.ts';
 import { SPELLINGS } from '../../src/sandbox/testing/spellings.ts';
 import { Folder } from '../servers/folder.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { IMAGES } from '../../emulators/images.ts';
 import { run } from '../../scripts/run.ts';
 import { ensureTool } from '../../scripts/tools.ts';
-import { connect } from '../../src/kube/connection.ts';
+import { connect } from '../../src/kube/connect.ts';
 import type { Kind, KubeObject } from '../../src/kube/object.ts';
 import { requestFor, type ApiRequest } from '../../src/kube/request.ts';
 import { Transport } from '../../src/kube/transport.ts';

@@ -1,7 +1,7 @@
 import { GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3';
 import { FaultProxy } from '../../integration/faults/proxy.ts';
 import { MinioServer } from '../../integration/servers/minio.ts';
-import { manifestKey, objectKey, parseObjectKey } from '../../src/snapshot/keys.ts';
+import { manifestKey, objectKey, parseObjectKey } from '../../src/archive/keys.ts';
 import { step } from '../progress.ts';
 import { idleCopyOf } from './copies.ts';
 import type { Usage } from './measure.ts';

@@ -10,7 +10,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { authority } from '../../integration/servers/certificates.ts';
 import { LocalServer } from '../../integration/servers/local-server.ts';
-import { pack, snapshotFiles } from '../../src/snapshot/testing/generate.ts';
+import { pack, snapshotFiles } from '../../src/archive/testing/generate.ts';
 
 /** The message to the parent. */
 export interface LeaderAddress {

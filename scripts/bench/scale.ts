@@ -13,7 +13,7 @@ import { DEFAULT_AUDIENCE } from '../../src/api/audience.ts';
 import { sleep } from '../../src/base/time.ts';
 import { RESYNC_INTERVAL } from '../../src/controller/model/maintenance-schedule.ts';
 import { KubeClient } from '../../src/kube/client.ts';
-import { connect } from '../../src/kube/connection.ts';
+import { connect } from '../../src/kube/connect.ts';
 import { Deployment, Namespace } from '../../src/kube/kinds.ts';
 import type { KubeObject, KubeManifest } from '../../src/kube/object.ts';
 import { OpenBaoClusters } from '../../src/model/clusters.ts';

@@ -8,7 +8,7 @@ import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { sendSnapshot, takeSnapshot } from '../../src/sandbox/requests.ts';
 import { rewriteBackup } from '../../src/sandbox/rewrite-backup.ts';
 import { unpackBackup } from '../../src/sandbox/unpack-backup.ts';
-import { stateEntry } from '../../src/snapshot/testing/entries.ts';
+import { stateEntry } from '../../src/archive/testing/entries.ts';
 import type { LeaderAddress } from './leader.ts';
 
 /** A server with a snapshot of a known size. */

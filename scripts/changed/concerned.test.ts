@@ -9,7 +9,7 @@ const CASES = 'scripts/simulation/cases.test.ts';
 const edited = (...present: string[]) => ({ present, deleted: [] });
 
 test.each([
-  ['src/executor/operations/backup.ts', CASES],
+  ['src/executor/operations/backup/backup.ts', CASES],
   ['src/main/openbao-operator.ts', CASES],
   ['src/simulation/known-violations.yaml', CASES],
   ['src/simulation/history/history.ts', 'scripts/simulation/seeds.test.ts'],
@@ -19,14 +19,14 @@ test.each([
   ['Makefile', 'scripts/ci/workflows.test.ts'],
   ['integration/quorum.test.ts', 'scripts/conformance/conformance.test.ts'],
   ['integration/quorum.test.ts', 'scripts/testing/selection.test.ts'],
-  ['package-lock.json', 'src/snapshot/archive.test.ts'],
+  ['package-lock.json', 'src/archive/archive.test.ts'],
 ])('%s concerns %s, which does not import it', (file, expected) => {
   expect(testsFor(edited(file), AVAILABLE, [])).toContain(expected);
   expect(testsFor({ present: [], deleted: [file] }, AVAILABLE, [])).toContain(expected);
 });
 
 test('a changed page or unit test does not run the simulation, nor other tests of the programs', () => {
-  const own = 'src/snapshot/archive.test.ts';
+  const own = 'src/archive/archive.test.ts';
   const tests = testsFor(edited('README.md', own), AVAILABLE, [own]);
   expect(tests.filter((file) => /^(src|scripts\/simulation)\//.test(file))).toEqual([own]);
 });

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { EVENTS } from '../../src/api/events.ts';
 import { FAILURES } from '../../src/base/failure.ts';
-import { REPORT_LOST } from '../../src/model/backup/job-outcome.ts';
+import { REPORT_LOST } from '../../src/health/job-outcome.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
@@ -55,7 +55,7 @@ test('every section of the manual that a message names exists', () => {
 });
 
 test('troubleshooting has every cause of failure, and no other', () => {
-  const unreported = [...read('src/model/backup/job-failure.ts').matchAll(CODE)].map(([, code = '']) => code);
+  const unreported = [...read('src/health/job-failure.ts').matchAll(CODE)].map(([, code = '']) => code);
   const rows = [...read('docs/reference/failure-codes.md').matchAll(/^\| `([a-z-]+)`/gm)].map(
     ([, code]) => code,
   );

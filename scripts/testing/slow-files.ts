@@ -17,13 +17,13 @@ export type SlowFiles = Readonly<Record<string, When>>;
 
 /** The slow files of each tier, slowest first, which is the order in which they start. Each run prints the current times. */
 export const SLOW_FILES: SlowFiles = {
-  'src/controller/cluster/rotation/rotate.test.ts': 3,
+  'src/controller/cluster/seal-key/rotate.test.ts': 3,
   'scripts/testing/run-tests.test.ts': 2,
-  'src/executor/operations/history.test.ts': 1,
+  'src/executor/operations/prune/history.test.ts': 1,
   'src/simulation/kubernetes/contract.test.ts': 4,
   'src/controller/restore/reconcile.test.ts': 4,
   'src/controller/restore/restarts.test.ts': 2,
-  'src/executor/operations/copy-faults.test.ts': 1,
+  'src/executor/operations/copy/faults.test.ts': 1,
 
   'scripts/simulation/cases.test.ts': 'always',
   'scripts/simulation/seeds.test.ts': 'always',

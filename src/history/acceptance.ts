@@ -1,5 +1,5 @@
 import { folderOf } from '../base/paths.ts';
-import { parseObjectKey } from '../snapshot/keys.ts';
+import { parseObjectKey } from '../archive/keys.ts';
 
 /** What a person has accepted, and the history that it is compared with. */
 export interface AcceptedIn {

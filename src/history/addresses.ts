@@ -1,6 +1,6 @@
 import { trimSlashes } from '../base/paths.ts';
 import { withoutPassword, withPlainScheme } from '../base/urls.ts';
-import type { BackupManifest } from '../snapshot/manifest.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
 
 /** An address without a trailing slash, and without the IP address that follows a name of several servers. */
 const urlOf = (address: string): string =>

@@ -1,4 +1,4 @@
-import type { BackupManifest } from '../snapshot/manifest.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
 
 /** A backup as a store has it. Its `key` is where it was found. */
 export type ListedBackup = BackupManifest & {

@@ -1,5 +1,5 @@
 /** All open breaks of a cluster: those that its backups show, and those that only their marks still do. */
-import { parseObjectKey } from '../snapshot/keys.ts';
+import { parseObjectKey } from '../archive/keys.ts';
 import { isAccepted } from './acceptance.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
 import { byScope, type Break, type StoredBreak } from './break.ts';

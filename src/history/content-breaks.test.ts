@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { formatEngineList } from '../snapshot/engine-list.ts';
-import type { BackupManifest } from '../snapshot/manifest.ts';
+import { formatEngineList } from '../archive/engine-list.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
 import {
   attempt,
   contentsOf,
@@ -13,7 +13,7 @@ import {
   times,
   type Day,
 } from './testing/days.ts';
-import { aManifest } from '../snapshot/testing/manifest.ts';
+import { aManifest } from '../archive/testing/manifest.ts';
 import { planWithMarks } from './testing/past.ts';
 
 const kv = (secrets: number, versions = secrets): string =>

@@ -1,5 +1,5 @@
 /** Breaks after which the backups lack a secrets engine, or most of its data. Only a restore ends one: new entries are not the lost ones. */
-import { MAX_LISTED_ENGINES, parseEngineList, type EngineCounts } from '../snapshot/engine-list.ts';
+import { MAX_LISTED_ENGINES, parseEngineList, type EngineCounts } from '../archive/engine-list.ts';
 import type { ListedBackup } from './backup.ts';
 import type { Break } from './break.ts';
 import { comparableContents } from './earlier-releases.ts';

@@ -5,8 +5,8 @@
  */
 import { posix } from 'node:path';
 import * as z from 'zod';
-import { parseObjectKey } from '../snapshot/keys.ts';
-import type { BackupManifest } from '../snapshot/manifest.ts';
+import { parseObjectKey } from '../archive/keys.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
 import { isFromElsewhere, shareAddress } from './addresses.ts';
 import type { ListedBackup } from './backup.ts';
 import type { Restore } from './history.ts';

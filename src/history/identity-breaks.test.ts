@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { findBreaks } from './breaks.ts';
 import { historyOf, type MarkedBackup } from './testing/past.ts';
-import type { BackupManifest } from '../snapshot/manifest.ts';
-import { aManifest } from '../snapshot/testing/manifest.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
+import { aManifest } from '../archive/testing/manifest.ts';
 
 const DAY = 24 * 3_600_000;
 

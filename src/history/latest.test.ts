@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { aManifest } from '../snapshot/testing/manifest.ts';
+import { aManifest } from '../archive/testing/manifest.ts';
 import { latestBackup } from './latest.ts';
 
 const NOW = new Date('2026-12-18T12:00:00Z');

@@ -1,5 +1,5 @@
 import { SKEW } from './order.ts';
-import { ADOPTED } from '../snapshot/manifest.ts';
+import { ADOPTED } from '../archive/manifest.ts';
 import { countSurpassing } from './surpass.ts';
 import type { ListedBackup } from './backup.ts';
 

@@ -1,8 +1,8 @@
 import { byKey } from '../base/paths.ts';
 import { acceptedName, backupName, isAccepted, type AcceptedIn } from './acceptance.ts';
 import { isOtherLog } from './raft-log.ts';
-import { parseObjectKey } from '../snapshot/keys.ts';
-import type { BackupManifest } from '../snapshot/manifest.ts';
+import { parseObjectKey } from '../archive/keys.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
 
 /** When the store received each snapshot, by its own clock. */
 export type StoredTimes = ReadonlyMap<string, Date>;

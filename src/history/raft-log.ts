@@ -1,5 +1,5 @@
 /** What snapshots show of the servers that made them. A restore brings the data and the cluster ID along, but not the Raft log. */
-import type { BackupManifest } from '../snapshot/manifest.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
 
 type Logged = Pick<BackupManifest, 'raft'>;
 

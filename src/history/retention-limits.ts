@@ -1,6 +1,6 @@
 import { retentionProblem, type RetentionSpec } from '../api/retention.ts';
 import { formatDuration, parseDuration } from '../base/units.ts';
-import type { BackupKind } from '../snapshot/keys.ts';
+import type { BackupKind } from '../archive/keys.ts';
 import type { ListedBackup } from './backup.ts';
 import type { Calendar } from './retention-calendar.ts';
 import type { Assessment } from './retention-reasons.ts';

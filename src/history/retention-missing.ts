@@ -1,5 +1,5 @@
 /** Manifests without their snapshot. Deleting a backup leaves one for a moment, and so does a copy by another tool. Anything else is a loss. */
-import { manifestKey } from '../snapshot/keys.ts';
+import { manifestKey } from '../archive/keys.ts';
 import { isAccepted } from './acceptance.ts';
 import type { ListedBackup } from './backup.ts';
 import type { Line } from './line.ts';

@@ -1,11 +1,11 @@
 import { formatDuration } from '../base/units.ts';
 import { backupName } from './acceptance.ts';
 import { SKEW, type StoredTimes } from './order.ts';
-import type { BackupKind } from '../snapshot/keys.ts';
+import type { BackupKind } from '../archive/keys.ts';
 import { firstOfPeriods, type Dated } from './retention-calendar.ts';
 import type { Limits } from './retention-limits.ts';
 import { PERIOD_REASONS, type Assessment, type KeepReason } from './retention-reasons.ts';
-import { isShortId, shortId } from '../snapshot/short-id.ts';
+import { isShortId, shortId } from '../archive/short-id.ts';
 
 /** What the rules need to know of a backup. */
 export interface Timed {

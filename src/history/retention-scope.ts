@@ -1,5 +1,5 @@
-import { parseObjectKey } from '../snapshot/keys.ts';
-import type { BackupManifest } from '../snapshot/manifest.ts';
+import { parseObjectKey } from '../archive/keys.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
 import type { ListedBackup } from './backup.ts';
 import { isLegacy } from './earlier-releases.ts';
 import type { Candidate } from './retention-limits.ts';

@@ -1,5 +1,5 @@
 /** Safeguards for a clone that no snapshot gives away: one that has grown since its restore looks like servers that were replaced. */
-import type { BackupManifest } from '../snapshot/manifest.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
 import { isAccepted } from './acceptance.ts';
 import { acceptanceIn } from './order.ts';
 import { sharesNoMember } from './raft-log.ts';

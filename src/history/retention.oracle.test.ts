@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
-import { objectKey, type BackupKind } from '../snapshot/keys.ts';
-import type { BackupManifest } from '../snapshot/manifest.ts';
+import { objectKey, type BackupKind } from '../archive/keys.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
 import { type RetentionPlan, type RetentionPolicy } from './retention.ts';
 import type { BreakMark } from './history.ts';
-import { aManifest } from '../snapshot/testing/manifest.ts';
+import { aManifest } from '../archive/testing/manifest.ts';
 import { type MarkedBackup, type RestoreMark, marksAfter, planWithMarks } from './testing/past.ts';
 
 const DAY = 24 * 3_600_000;

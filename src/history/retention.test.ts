@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { inOrder } from './order.ts';
-import type { BackupManifest } from '../snapshot/manifest.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
 import { type RetentionPlan, type RetentionPolicy } from './retention.ts';
-import { aManifest } from '../snapshot/testing/manifest.ts';
+import { aManifest } from '../archive/testing/manifest.ts';
 import { planWithMarks, type GivenBackups } from './testing/past.ts';
 
 const HOUR = 3_600_000;

@@ -1,5 +1,5 @@
 import { byKey } from '../base/paths.ts';
-import type { BackupManifest } from '../snapshot/manifest.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
 import type { Break } from './break.ts';
 import type { History, Past } from './history.ts';

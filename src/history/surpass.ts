@@ -1,4 +1,4 @@
-import type { BackupManifest } from '../snapshot/manifest.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
 
 type RaftPosition = BackupManifest['raft'];
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { aManifest } from '../snapshot/testing/manifest.ts';
+import { aManifest } from '../archive/testing/manifest.ts';
 import { attempt, contentsOf, DAY, keyOf } from './testing/days.ts';
 import { historyOf } from './testing/past.ts';
 import { judge } from './verdict.ts';

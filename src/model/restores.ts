@@ -2,7 +2,7 @@ import { API_VERSION, type OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../api/restore.ts';
 import type { Kind, Stored } from '../kube/object.ts';
 import { backupName } from '../history/acceptance.ts';
-import { parseObjectKey } from '../snapshot/keys.ts';
+import { parseObjectKey } from '../archive/keys.ts';
 import type { ClusterNames } from './names.ts';
 
 /** How OpenBaoRestores are found in the API. */

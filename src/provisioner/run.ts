@@ -3,7 +3,7 @@ import type { OpenBaoTenant } from '../api/tenant.ts';
 import { requireVariable } from '../base/environment.ts';
 import { matches } from '../kube/apply.ts';
 import { KubeClient } from '../kube/client.ts';
-import { connect } from '../kube/connection.ts';
+import { connect } from '../kube/connect.ts';
 import { runController, type Result, type Source, watches } from '../kube/controller.ts';
 import { Informer } from '../kube/informer.ts';
 import type { KubeObject, Stored } from '../kube/object.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { parseJson } from '../base/json.ts';
-import { entryAt } from '../snapshot/state.ts';
+import { entryAt } from '../archive/state.ts';
 import { makeRecoveryToken, sendSnapshot } from './requests.ts';
 import { AUDIT_TABLES, snapshotOf } from './rewrite-backup.ts';
 import { poll, startServer, type Server, type ServerInput } from './server.ts';

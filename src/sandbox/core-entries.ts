@@ -1,5 +1,5 @@
-import { ArchiveVerifier, stateListener } from '../snapshot/archive.ts';
-import { entryAt } from '../snapshot/state.ts';
+import { ArchiveVerifier, stateListener } from '../archive/archive.ts';
+import { entryAt } from '../archive/state.ts';
 
 /**
  * The only entries that a server with a network gets: the encrypted keys and the cluster's name. Without mounts, leases,

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { programName } from '../api/product.ts';
 import { Failure } from '../base/failure.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
-import type { StateSummary } from '../snapshot/state.ts';
+import type { StateSummary } from '../archive/state.ts';
 
 /** Access to an open sandbox. */
 export interface SandboxAccess {

@@ -3,15 +3,15 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import type { VerifiedArchive } from '../snapshot/archive.ts';
-import { StateReader } from '../snapshot/state.ts';
-import { tarHeader } from '../snapshot/tar-header.ts';
-import { readState } from '../snapshot/testing/read-state.ts';
+import type { VerifiedArchive } from '../archive/archive.ts';
+import { StateReader } from '../archive/state.ts';
+import { tarHeader } from '../archive/tar-header.ts';
+import { readState } from '../archive/testing/read-state.ts';
 import { KEY_ENTRIES, readCoreEntries } from './core-entries.ts';
 import { rewriteBackup, snapshotOf } from './rewrite-backup.ts';
 import { unpackBackup } from './unpack-backup.ts';
 
-const backup = await readFile(join(import.meta.dirname, '../snapshot/testing/openbao-2.4.0.tar.gz'));
+const backup = await readFile(join(import.meta.dirname, '../archive/testing/openbao-2.4.0.tar.gz'));
 const chunksOf = async function* (bytes: Buffer, size: number) {
   for (let at = 0; at < bytes.length; at += size) yield await Promise.resolve(bytes.subarray(at, at + size));
 };

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { parseJson } from '../base/json.ts';
-import type { VerifiedArchive } from '../snapshot/archive.ts';
-import { StateReader } from '../snapshot/state.ts';
-import { TAR_BLOCK, tarFile, tarHeader } from '../snapshot/tar-header.ts';
+import type { VerifiedArchive } from '../archive/archive.ts';
+import { StateReader } from '../archive/state.ts';
+import { TAR_BLOCK, tarFile, tarHeader } from '../archive/tar-header.ts';
 import { EntryPicker, KEY_ENTRIES } from './core-entries.ts';
 import type { BackupPiece } from './unpack-backup.ts';
 

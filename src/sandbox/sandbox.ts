@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { UnsealKeys } from '../api/unseal-keys.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import type { Health, OpenBaoNode } from '../openbao/node.ts';
-import type { VerifiedArchive } from '../snapshot/archive.ts';
+import type { VerifiedArchive } from '../archive/archive.ts';
 import { readAuditDevices, usedAuditTables } from './audit-devices.ts';
 import { requireAnyEngine } from './engines.ts';
 import { migrateSeal, type MigratedSeal } from './migrate-seal.ts';

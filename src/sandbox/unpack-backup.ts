@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
-import { ArchiveVerifier, type VerifiedArchive } from '../snapshot/archive.ts';
-import type { TarListener } from '../snapshot/tar.ts';
+import { ArchiveVerifier, type VerifiedArchive } from '../archive/archive.ts';
+import type { TarListener } from '../archive/tar.ts';
 
 /** The start of a file, its next bytes, or the end of a backup that is valid. */
 export type BackupPiece =

@@ -82,7 +82,7 @@
 - id: no-crash/backup
   says: A backup ends with an error that nothing expects.
   plant:
-    file: snapshot/manifest.ts
+    file: archive/manifest.ts
     replace: 'entries: [...entries],'
     with: 'entries: [...entries.missing],'
   history: { site: servers, seed: 1, setup: *keepsAll, steps: [{ do: backUp }] }
@@ -182,7 +182,7 @@
 - id: old-backups-named/by-recover
   says: The status forgets an earlier prefix.
   plant:
-    file: model/backup/history.ts
+    file: health/history.ts
     replace: earlierTargetsOf(before, target);
     with: undefined;
   history:

@@ -3,7 +3,7 @@ import { forEachConcurrently } from '../../../src/base/concurrently.ts';
 import { retry } from '../../../src/base/time.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import { textIn } from '../../../src/kube/secret-value.ts';
-import { logIn } from '../../../src/kubectl/commands/login-token.ts';
+import { logIn } from '../../../src/kubectl/commands/login/token.ts';
 import { PASSWORD } from '../../../src/model/administrator.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { API_PORT, namesOf } from '../../../src/model/names.ts';

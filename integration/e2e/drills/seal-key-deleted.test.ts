@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { formatSealKeyFile, keysInData, parseSealKeyFile } from '../../../src/api/seal-key-file.ts';
+import { formatSealKeyFile, keysInData, parseSealKeyFile } from '../../../src/seal-keys/key-file.ts';
 import { digestOf } from '../../../src/base/digest.ts';
 import { Pod, Secret } from '../../../src/kube/kinds.ts';
 import { isReady } from '../../../src/model/members.ts';

@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from '@jest/globals';
-import { formatSealKeyFile, keysById, parseSealKeyFile } from '../../../src/api/seal-key-file.ts';
+import { formatSealKeyFile, keysById, parseSealKeyFile } from '../../../src/seal-keys/key-file.ts';
 import {
   RECOVERY_MOUNT,
   RECOVERY_ROLE,
@@ -12,9 +12,9 @@ import {
 import { desired } from '../../../src/kube/apply.ts';
 import { ConfigMap, CronJob, Job, Secret } from '../../../src/kube/kinds.ts';
 import type { KubeManifest } from '../../../src/kube/object.ts';
-import { jobFromCronJob } from '../../../src/model/backup/job-from-cron-job.ts';
+import { jobFromCronJob } from '../../../src/model/job-from-cron-job.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
-import { digestOf } from '../../../src/model/seal-keys.ts';
+import { digestOf } from '../../../src/seal-keys/keys.ts';
 import { jsonOf } from '../../servers/openbao-client.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';

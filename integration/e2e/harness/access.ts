@@ -6,7 +6,7 @@ import { sleep } from '../../../src/base/time.ts';
 import { isReady } from '../../../src/model/members.ts';
 import type { Desired } from '../../../src/kube/apply.ts';
 import { KubeClient, type Selection } from '../../../src/kube/client.ts';
-import { connect } from '../../../src/kube/connection.ts';
+import { connect } from '../../../src/kube/connect.ts';
 import { KubeFailure } from '../../../src/kube/failure.ts';
 import { Pod } from '../../../src/kube/kinds.ts';
 import type { Kind, KubeObject, Stored } from '../../../src/kube/object.ts';

@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { formatSealKeyFile, keysInData, type KeyEntries } from '../../../src/api/seal-key-file.ts';
+import { formatSealKeyFile, keysInData, type KeyEntries } from '../../../src/seal-keys/key-file.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import type { NamespaceAccess } from './access.ts';

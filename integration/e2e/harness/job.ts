@@ -3,7 +3,7 @@ import type { BackupSpec } from '../../../src/api/cluster/backup.ts';
 import type { ClusterSpec } from '../../../src/api/cluster/spec.ts';
 import { backupAccount } from '../../../src/controller/manifests/backup-cron-job.ts';
 import { executorJob } from '../../../src/controller/manifests/executor-pod.ts';
-import { outcomeOf, type Outcome } from '../../../src/model/backup/job-outcome.ts';
+import { outcomeOf, type Outcome } from '../../../src/health/job-outcome.ts';
 import type { ClusterNames } from '../../../src/model/names.ts';
 import { desired, type Desired } from '../../../src/kube/apply.ts';
 import { Job, Pod, ServiceAccount } from '../../../src/kube/kinds.ts';

@@ -1,13 +1,13 @@
 import { expect } from '@jest/globals';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
 import { MIN_PART_SIZE } from '../../../src/api/target.ts';
-import { hasBackup } from '../../../src/model/backup/history.ts';
-import { terminatedOf } from '../../../src/model/backup/job-failure.ts';
-import { outcomeOf, type Outcome } from '../../../src/model/backup/job-outcome.ts';
+import { hasBackup } from '../../../src/health/history.ts';
+import { terminatedOf } from '../../../src/health/job-failure.ts';
+import { outcomeOf, type Outcome } from '../../../src/health/job-outcome.ts';
 import { selectorOf } from '../../../src/model/names.ts';
 import { Job, Pod } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
-import { manifestKey } from '../../../src/snapshot/keys.ts';
+import { manifestKey } from '../../../src/archive/keys.ts';
 import { until } from '../../servers/until.ts';
 import type { NamespaceAccess } from './access.ts';
 import { endOf } from './job.ts';

@@ -1,6 +1,6 @@
 import { ensureCluster } from '../../../scripts/kind.ts';
 import { sleep } from '../../../src/base/time.ts';
-import { connect } from '../../../src/kube/connection.ts';
+import { connect } from '../../../src/kube/connect.ts';
 import { ServiceAccount } from '../../../src/kube/kinds.ts';
 import { testKubernetesContract } from '../../../src/simulation/kubernetes/contract/contract.ts';
 import { IMAGE } from '../../../src/simulation/kubernetes/contract/workloads.ts';

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { KubeClient } from '../../../src/kube/client.ts';
-import { type Connection, connect } from '../../../src/kube/connection.ts';
+import { connect } from '../../../src/kube/connect.ts';
+import type { Connection } from '../../../src/kube/connection.ts';
 import { type ConfigMap, Namespace } from '../../../src/kube/kinds.ts';
 import type { KubeManifest } from '../../../src/kube/object.ts';
 import { createLogger, type Logger } from '../../../src/telemetry/log.ts';

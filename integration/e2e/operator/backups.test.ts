@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { APP_IMAGES } from '../../../scripts/app-images.ts';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
 import type { TargetInput } from '../../../src/api/target.ts';
-import { TARGET } from '../../../src/model/backup/target.ts';
+import { TARGET } from '../../../src/health/target.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { CronJob, Job, Secret } from '../../../src/kube/kinds.ts';
 import type { KubeManifest } from '../../../src/kube/object.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
 import type { Condition } from '../../../src/api/condition.ts';
-import type { Outcome } from '../../../src/model/backup/job-outcome.ts';
+import type { Outcome } from '../../../src/health/job-outcome.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { CronJob, Secret } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';

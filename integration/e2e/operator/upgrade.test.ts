@@ -3,7 +3,7 @@ import { laterVersion, missingImage, VERSIONS } from '../../../emulators/version
 import { backupSchema, type BackupSpec } from '../../../src/api/cluster/backup.ts';
 import { clusterSpecSchema } from '../../../src/api/cluster/spec.ts';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
-import type { BackupMade } from '../../../src/model/backup/history.ts';
+import type { BackupMade } from '../../../src/health/history.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Pod, Secret } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';

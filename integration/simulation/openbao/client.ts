@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import type { Fields, Request, Response } from '../../../src/simulation/openbao/messages.ts';
-import { verifyStream } from '../../../src/snapshot/verify-stream.ts';
+import { verifyStream } from '../../../src/archive/verify-stream.ts';
 import { serviceAccount, tokenIssuer } from '../../servers/identities.ts';
 import { ADMIN_AUDIENCE } from '../../servers/openbao-config.ts';
 import type { Action } from './actions.ts';

@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream';
 import { expect, test } from '@jest/globals';
 import { isOtherLog, sharesNoMember } from '../../../src/history/raft-log.ts';
-import { describeArchive } from '../../../src/snapshot/manifest.ts';
-import { verifyStream } from '../../../src/snapshot/verify-stream.ts';
+import { describeArchive } from '../../../src/archive/manifest.ts';
+import { verifyStream } from '../../../src/archive/verify-stream.ts';
 import { initialize, start, stop, write } from './actions.ts';
 import { Comparison } from './comparison.ts';
 import { MEMBERS, OTHER, type Name } from './servers.ts';

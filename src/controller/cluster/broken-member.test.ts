@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { CronJob, Job, Pod } from '../../kube/kinds.ts';
-import { jobFromCronJob } from '../../model/backup/job-from-cron-job.ts';
+import { jobFromCronJob } from '../../model/job-from-cron-job.ts';
 import { RunningCluster } from '../testing/running-cluster.ts';
 
 const conditionOf = ({ cluster }: RunningCluster, wanted: string) =>

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { Finding } from '../../kube/conditions.ts';
 import { textIn } from '../../kube/secret-value.ts';
-import { digestOf } from '../../model/seal-keys.ts';
+import { digestOf } from '../../seal-keys/keys.ts';
 import { reloadsCertificate } from '../manifests/configuration.ts';
 import type { ReadContext } from '../model/context.ts';
 import { certificateOf } from '../../model/names.ts';

@@ -1,7 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { sentence, type Failure } from '../../base/failure.ts';
 import type { Finding } from '../../kube/conditions.ts';
-import { scheduleProblem } from '../../model/backup/schedule.ts';
+import { scheduleProblem } from '../../health/schedule.ts';
 import type { ReadContext } from '../model/context.ts';
 import { isObserved } from '../model/rollout.ts';
 import { OPERATOR_ACCESS, waitingFinding } from '../openbao/maintenance.ts';

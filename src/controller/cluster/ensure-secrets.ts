@@ -1,8 +1,8 @@
-import { digestOf } from '../../model/seal-keys.ts';
+import { digestOf } from '../../seal-keys/keys.ts';
 import type { ClusterContext } from '../model/context.ts';
 import type { ClusterSecrets } from '../model/secrets.ts';
 import { ensureCertificates } from './ensure-certificates.ts';
-import { ensureSealKey } from './ensure-seal-key.ts';
+import { ensureSealKey } from './seal-key/ensure.ts';
 
 /** Makes sure that the cluster has its seal key and its certificates. */
 export async function ensureSecrets(ctx: ClusterContext): Promise<ClusterSecrets> {

@@ -1,7 +1,7 @@
 import { isTrue } from '../../kube/conditions.ts';
-import type { BackupStatus } from '../../model/backup/history.ts';
-import { targetUrl } from '../../model/backup/target.ts';
-import { digestOf } from '../../model/seal-keys.ts';
+import type { BackupStatus } from '../../health/history.ts';
+import { targetUrl } from '../../health/target.ts';
+import { digestOf } from '../../seal-keys/keys.ts';
 import { isActive } from '../model/backup-runs.ts';
 import type { ReadContext } from '../model/context.ts';
 import { hasDefaultLogins } from '../model/default-logins.ts';

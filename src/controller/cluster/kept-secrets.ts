@@ -3,7 +3,7 @@ import { isRefusal } from '../../kube/failure.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { KubeManifest, Ref, Stored } from '../../kube/object.ts';
 import { KEPT, labelsOf, selectorOf, type ClusterNames } from '../../model/names.ts';
-import { nextKeyName } from '../../model/seal-key-rotation.ts';
+import { nextKeyName } from '../../seal-keys/rotation.ts';
 import type { ClusterContext } from '../model/context.ts';
 
 /** The Secrets that stay or go with the volumes. */

@@ -2,7 +2,7 @@ import { lookup } from 'node:dns/promises';
 import type { UnusableSecret } from '../../api/cluster/status.ts';
 import { EndpointSlice } from '../../kube/kinds.ts';
 import { observeMembers, type Member } from '../../model/members.ts';
-import type { SealKeys } from '../../model/seal-keys.ts';
+import type { SealKeys } from '../../seal-keys/keys.ts';
 import { UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import { hasPolicies, type networkObjects } from '../manifests/network-policies.ts';
@@ -18,7 +18,7 @@ import { findMajority, type Majority } from './majority.ts';
 import { checkMissingPods, type MissingPods } from './missing-pods.ts';
 import type { Mode } from './mode.ts';
 import { withRaftState } from './quorum.ts';
-import { hasData, keptKeyProblem, SealKeyFailure } from './seal-key.ts';
+import { hasData, keptKeyProblem, SealKeyFailure } from './seal-key/secret.ts';
 import { checkCertificates } from './served-certificate.ts';
 import { observeSetUp, type SetUp } from './set-up.ts';
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { API_VERSION } from '../../api/cluster/resource.ts';
 import { merge, SMALLEST } from '../../api/testing/examples.ts';
 import { CronJob, Job, Pod, Secret } from '../../kube/kinds.ts';
-import { TARGET } from '../../model/backup/target.ts';
+import { TARGET } from '../../health/target.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf, type Component } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';

@@ -1,6 +1,6 @@
 import type { Member } from '../../model/members.ts';
 import { restoresOf } from '../../model/restores.ts';
-import { suspendsBackups } from '../../model/seal-key-rotation.ts';
+import { suspendsBackups } from '../../seal-keys/rotation.ts';
 import type { ReadContext } from '../model/context.ts';
 import { delaysBackups, isProgressing } from '../model/rollout.ts';
 import type { ObservedBackups } from './backup/observe.ts';

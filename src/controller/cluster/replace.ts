@@ -11,7 +11,7 @@ import {
   type MemberChoice,
   type Wait,
 } from './choose-member.ts';
-import { requireSealKeyNow } from './seal-key.ts';
+import { requireSealKeyNow } from './seal-key/secret.ts';
 
 /** What has to be known before a member is replaced. */
 export interface ReplaceInput {

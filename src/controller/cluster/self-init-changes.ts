@@ -1,5 +1,5 @@
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
-import { digestOf } from '../../model/seal-keys.ts';
+import { digestOf } from '../../seal-keys/keys.ts';
 import type { ReadContext } from '../model/context.ts';
 import type { StatusUpdate } from './status.ts';
 

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import tls from 'node:tls';
 import { beforeAll, expect, test } from '@jest/globals';
 import { ConfigMap, Secret, StatefulSet } from '../../kube/kinds.ts';
-import { digestOf } from '../../model/seal-keys.ts';
+import { digestOf } from '../../seal-keys/keys.ts';
 import { issueCertificate, makeAuthority, type KeyPair } from '../manifests/certificates.ts';
 import { CONFIGURATION_FILE } from '../manifests/configuration.ts';
 import { contextOf } from '../model/context.ts';

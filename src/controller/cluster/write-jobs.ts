@@ -5,8 +5,8 @@ import { Job, Pod } from '../../kube/kinds.ts';
 import { keyOf, type KubeManifest, type Stored } from '../../kube/object.ts';
 import type { Run } from '../model/backup-runs.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { isLeftToSidecars, terminatedOf } from '../../model/backup/job-failure.ts';
-import { markOfEnd } from '../../model/backup/job-outcome.ts';
+import { isLeftToSidecars, terminatedOf } from '../../health/job-failure.ts';
+import { markOfEnd } from '../../health/job-outcome.ts';
 
 /** Creates a Job, unless an earlier reconcile has just done so. */
 export async function createJob({ operator, signal }: ClusterContext, job: KubeManifest<Job>): Promise<void> {

@@ -1,8 +1,8 @@
 import type { BackupSpec } from '../../api/cluster/backup.ts';
 import type { CronJob, ServiceAccount } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import { scheduleProblem } from '../../model/backup/schedule.ts';
-import { targetUrl, TARGET } from '../../model/backup/target.ts';
+import { scheduleProblem } from '../../health/schedule.ts';
+import { targetUrl, TARGET } from '../../health/target.ts';
 import { labelsOf, type ClusterNames } from '../../model/names.ts';
 import { withDigest } from '../model/job-digest.ts';
 import { executorJob, type ExecutorInput } from './executor-pod.ts';

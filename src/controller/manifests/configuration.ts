@@ -5,7 +5,7 @@ import { mapValues } from '../../base/map-values.ts';
 import { versionOf } from '../../model/image-version.ts';
 import { API_PORT, memberAddresses, RAFT_PORT, type ClusterNames } from '../../model/names.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
-import { RETIRED_PREFIX } from '../../model/seal-keys.ts';
+import { RETIRED_PREFIX } from '../../seal-keys/keys.ts';
 import { pluginSettings } from '../../model/seal-plugin.ts';
 
 /** File name of the configuration: in its ConfigMap, in the Secret that takes its place during the set-up, and in the members. */

@@ -7,7 +7,7 @@ import { SETTINGS } from '../../api/settings.ts';
 import { settingsFrom } from '../../api/target-settings.ts';
 import { parseDuration, withoutDays } from '../../base/units.ts';
 import type { Job } from '../../kube/kinds.ts';
-import { EXECUTOR } from '../../model/backup/job-failure.ts';
+import { EXECUTOR } from '../../health/job-failure.ts';
 import {
   caSecretOf,
   labelsOf,

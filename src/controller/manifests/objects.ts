@@ -9,7 +9,7 @@ import {
   StatefulSet,
 } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { digestOf } from '../../model/seal-keys.ts';
+import { digestOf } from '../../seal-keys/keys.ts';
 import { sizeOf, type ClusterContext } from '../model/context.ts';
 import { labelsOf, memberNames, type ClusterNames } from '../../model/names.ts';
 import { isBeingRestored } from '../../model/restores.ts';

@@ -6,7 +6,7 @@ import { cleanUpSteps } from '../cluster/backup/steps.ts';
 import { endSidecars } from '../cluster/write-jobs.ts';
 import { isReading, runsOf } from './backup-runs.ts';
 import type { ClusterContext } from './context.ts';
-import { outcomeOf } from '../../model/backup/job-outcome.ts';
+import { outcomeOf } from '../../health/job-outcome.ts';
 import { labelsOf, namesOf } from '../../model/names.ts';
 
 const metadata = { namespace: 'team', creationTimestamp: '2026-01-02T03:00:00Z', resourceVersion: '1' };

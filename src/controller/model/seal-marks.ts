@@ -2,7 +2,7 @@ import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { ReadContext } from './context.ts';
 import { memberSets } from '../../model/names.ts';
-import { markedKeys, OTHER_KEYS, SEALED_BY } from '../../model/volume-keys.ts';
+import { markedKeys, OTHER_KEYS, SEALED_BY } from '../../seal-keys/volume-keys.ts';
 import { isSetUp, volumesOf } from './volumes.ts';
 
 /** Annotation of a volume: backups that started before this time are no evidence of its key. Release 0.1.0 did not write it. */

@@ -2,8 +2,8 @@ import type { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { caSecretOf } from '../../model/names.ts';
-import type { Rotation } from '../../model/seal-key-rotation.ts';
-import { keyIn, previousKeyId, sealKeysOf, type SealKeys } from '../../model/seal-keys.ts';
+import type { Rotation } from '../../seal-keys/rotation.ts';
+import { keyIn, previousKeyId, sealKeysOf, type SealKeys } from '../../seal-keys/keys.ts';
 import type { ReadContext } from './context.ts';
 
 /** What the other steps need from a cluster's Secrets. */

@@ -3,7 +3,7 @@ import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Ref } from '../../kube/object.ts';
-import { SNAPSHOT_POLICY, subjectOf } from '../../model/backup/login.ts';
+import { SNAPSHOT_POLICY, subjectOf } from '../../model/backup-login.ts';
 import type { ClusterNames } from '../../model/names.ts';
 import type { Send } from '../model/openbao.ts';
 import type { BackupIdentity } from './backup-role.ts';

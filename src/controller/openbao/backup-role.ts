@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Finding } from '../../kube/conditions.ts';
-import { subjectOf } from '../../model/backup/login.ts';
+import { subjectOf } from '../../model/backup-login.ts';
 import type { Send } from '../model/openbao.ts';
 
 const names = z.union([z.string().transform((one) => [one]), z.array(z.string())]);

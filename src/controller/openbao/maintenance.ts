@@ -2,7 +2,7 @@ import { Failure, sentence } from '../../base/failure.ts';
 import type { Finding } from '../../kube/conditions.ts';
 import { healthSchema } from '../../openbao/node.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { isLoginTried } from '../../model/backup/login.ts';
+import { isLoginTried } from '../../model/backup-login.ts';
 import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
 import { memberNames } from '../../model/names.ts';
 import { checkBackupRole } from './backup-role.ts';

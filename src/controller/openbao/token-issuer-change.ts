@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { subjectOf } from '../../model/backup/login.ts';
+import { subjectOf } from '../../model/backup-login.ts';
 import type { Send } from '../model/openbao.ts';
 import type { KubernetesIdentity } from '../model/token-issuer.ts';
 import { fingerprint, readJwtMethods, writeJwtMethod, type JwtMethod } from './token-keys.ts';

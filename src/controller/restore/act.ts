@@ -2,7 +2,7 @@ import { Failure, sentence } from '../../base/failure.ts';
 import { hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
 import { Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
-import { podOf } from '../../model/backup/job-outcome.ts';
+import { podOf } from '../../health/job-outcome.ts';
 import type { Operator } from '../model/operator.ts';
 import { isInitRestore, OpenBaoRestores } from '../../model/restores.ts';
 import { readPlaceholderId } from '../cluster/init/placeholder.ts';

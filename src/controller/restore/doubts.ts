@@ -1,6 +1,6 @@
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import type { Stored } from '../../kube/object.ts';
-import { describeDoubt, doubtIn } from '../../model/backup/doubts.ts';
+import { describeDoubt, doubtIn } from '../../health/doubts.ts';
 import { AS_LATEST, restoreAfter } from '../../model/restores.ts';
 import type { Observed } from './observed.ts';
 

@@ -7,8 +7,8 @@ import type { OpenBaoNode } from '../../openbao/node.ts';
 import { eraseMarker, leaveMarker } from '../../openbao/restore-marker.ts';
 import { hasStandbyReads } from '../../openbao/standby-reads.ts';
 import type { ServerState } from '../../openbao/state.ts';
-import { commandOf, describeSteps } from '../../snapshot/describe-fit.ts';
-import { serverSideOf } from '../../snapshot/fit.ts';
+import { commandOf, describeSteps } from '../../archive/describe-fit.ts';
+import { serverSideOf } from '../../archive/fit.ts';
 import { phaseStart, type RestoreReadContext } from './context.ts';
 import { execIn, isReplaced, type Servers } from './members.ts';
 

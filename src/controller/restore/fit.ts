@@ -1,5 +1,5 @@
-import { describeMisfit } from '../../snapshot/describe-fit.ts';
-import { fitOf, type BackupSide, type Fit, type Misfit } from '../../snapshot/fit.ts';
+import { describeMisfit } from '../../archive/describe-fit.ts';
+import { fitOf, type BackupSide, type Fit, type Misfit } from '../../archive/fit.ts';
 import type { Observed } from './observed.ts';
 
 function backupIn({ job }: Observed): BackupSide {

@@ -13,7 +13,7 @@ import {
   type NamedSource,
 } from '../cluster/backup/source-job.ts';
 import { executorJob, type ExecutorInput } from '../manifests/executor-pod.ts';
-import { targetUrl, TARGET } from '../../model/backup/target.ts';
+import { targetUrl, TARGET } from '../../health/target.ts';
 import { labelsOf } from '../../model/names.ts';
 import type { RestoreContext } from './context.ts';
 import { asksForLatest } from './doubts.ts';

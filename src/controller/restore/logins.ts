@@ -1,6 +1,6 @@
 import { Failure, sentence } from '../../base/failure.ts';
 import { namesOf } from '../../model/names.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
 import { DEFAULT_BACKUP_ROLE } from '../model/default-logins.ts';
 import { trustThisKubernetes, type BackupLogin } from '../openbao/token-issuer-change.ts';
 import type { RestoreContext } from './context.ts';

@@ -1,8 +1,8 @@
 import { CronJob, Job } from '../../kube/kinds.ts';
-import { withStorageHint } from '../cluster/backup/conditions.ts';
+import { withStorageHint } from '../../health/conditions.ts';
 import { storageHint } from '../manifests/network-policies.ts';
 import { readingJob } from '../model/backup-runs.ts';
-import { mayRun, outcomeOf, podOf } from '../../model/backup/job-outcome.ts';
+import { mayRun, outcomeOf, podOf } from '../../health/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
 import { awaitsPermit } from '../../model/permit.ts';
 import { isInitRestore, restoresOf } from '../../model/restores.ts';

@@ -2,9 +2,9 @@ import type { OpenBaoRestore, RestoreSpec, RestoreStatus } from '../../api/resto
 import type { Failure } from '../../base/failure.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { Outcome } from '../../model/backup/job-outcome.ts';
+import type { Outcome } from '../../health/job-outcome.ts';
 import type { Member } from '../../model/members.ts';
-import type { ServerSide } from '../../snapshot/fit.ts';
+import type { ServerSide } from '../../archive/fit.ts';
 
 /** What a Job of a restore is for; also the suffix of its name. */
 export type Purpose = 'check' | 'isolation' | 'snapshot' | 'restore';

@@ -1,6 +1,6 @@
 import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
 import { sentence, withoutStop } from '../../base/failure.ts';
-import type { Outcome } from '../../model/backup/job-outcome.ts';
+import type { Outcome } from '../../health/job-outcome.ts';
 import type { Phase } from '../../model/restores.ts';
 import { adminTokenHint } from '../openbao/admin-token.ts';
 import { whyRefused } from './doubts.ts';

@@ -1,5 +1,5 @@
-import { delaysRestores, mayNeedOldKey, type Rotation } from '../../model/seal-key-rotation.ts';
-import { retiredKeyFor, rotationIn, usableRetiredKeys } from '../../model/seal-keys.ts';
+import { delaysRestores, mayNeedOldKey, type Rotation } from '../../seal-keys/rotation.ts';
+import { retiredKeyFor, rotationIn, usableRetiredKeys } from '../../seal-keys/keys.ts';
 import { readSealSecret } from '../model/secrets.ts';
 import type { RestoreReadContext } from './context.ts';
 

@@ -1,7 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Failure } from '../../base/failure.ts';
 import { KubeClient } from '../../kube/client.ts';
-import { connect } from '../../kube/connection.ts';
+import { connect } from '../../kube/connect.ts';
 import { keyOf, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { watchedNamespaces } from '../model/settings.ts';

@@ -3,7 +3,7 @@ import { Registry } from 'prom-client';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { merge, SMALLEST } from '../../api/testing/examples.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { BackupStatus } from '../../model/backup/history.ts';
+import type { BackupStatus } from '../../health/history.ts';
 import { registerClusterMetrics } from './metrics.ts';
 
 const NOW = new Date('2026-07-01T12:00:00Z');

@@ -3,10 +3,10 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { clusterSpecSchema } from '../../api/cluster/spec.ts';
 import { CLUSTER_METRICS, type MetricText } from '../../api/metrics.ts';
 import type { Stored } from '../../kube/object.ts';
-import { isFailing } from '../../model/backup/copies.ts';
-import { failedRuns, type BackupStatus } from '../../model/backup/history.ts';
-import { lateFrom, timesOf } from '../../model/backup/schedule.ts';
-import type { RehearsalStatus } from '../../model/backup/rehearsals.ts';
+import { isFailing } from '../../health/copies.ts';
+import { failedRuns, type BackupStatus } from '../../health/history.ts';
+import { lateFrom, timesOf } from '../../health/schedule.ts';
+import type { RehearsalStatus } from '../../health/rehearsals.ts';
 
 type Cluster = Stored<OpenBaoCluster>;
 type Labels = Readonly<Record<string, string>>;

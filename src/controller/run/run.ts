@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { Applier, ownerCheck } from '../../kube/apply.ts';
 import { KubeClient } from '../../kube/client.ts';
-import { connect } from '../../kube/connection.ts';
+import { connect } from '../../kube/connect.ts';
 import { runController } from '../../kube/controller.ts';
 import { WatchedNamespaces } from '../../kube/watched-namespaces.ts';
 import { EventRecorder } from '../../kube/events.ts';

@@ -2,7 +2,7 @@ import { requireVariable } from '../../base/environment.ts';
 import { messageOf } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
 import { KubeClient } from '../../kube/client.ts';
-import { connect } from '../../kube/connection.ts';
+import { connect } from '../../kube/connect.ts';
 import { Deployment, Lease } from '../../kube/kinds.ts';
 import type { Ref } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';

@@ -1,4 +1,4 @@
-import { digestOf } from '../../model/seal-keys.ts';
+import { digestOf } from '../../seal-keys/keys.ts';
 import type { StandIn } from '../../openbao/node.ts';
 import type { CannedResponse } from '../../openbao/testing/replay-server.ts';
 import type { SimulatedClock } from '../../simulation/machine/clock.ts';

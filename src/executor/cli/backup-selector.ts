@@ -1,7 +1,7 @@
 import type { SettingName } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseTime } from '../../base/parse-time.ts';
-import { isForeignKey } from '../../snapshot/foreign-key.ts';
+import { isForeignKey } from '../../archive/foreign-key.ts';
 import { LATEST, type BackupSelector } from '../repository/select.ts';
 import type { CommandInput, CommandOption } from './command.ts';
 

@@ -5,9 +5,9 @@ import { dirname, join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
-import { shortId } from '../../snapshot/short-id.ts';
-import { stateEntry } from '../../snapshot/testing/entries.ts';
-import { pack, snapshotFiles, sumsOf } from '../../snapshot/testing/generate.ts';
+import { shortId } from '../../archive/short-id.ts';
+import { stateEntry } from '../../archive/testing/entries.ts';
+import { pack, snapshotFiles, sumsOf } from '../../archive/testing/generate.ts';
 import { backup, LOCATION, NOW } from '../testing/backups.ts';
 import { factsOf, openSource, selectFrom } from './backup-source.ts';
 import type { CommandInput } from './command.ts';
@@ -152,7 +152,7 @@ async function factsOfFile(bytes: Buffer) {
 }
 
 test('time, size and seal are read from a snapshot that OpenBao saved', async () => {
-  const saved = readFileSync(join(import.meta.dirname, '../../snapshot/testing/openbao-2.4.0.tar.gz'));
+  const saved = readFileSync(join(import.meta.dirname, '../../archive/testing/openbao-2.4.0.tar.gz'));
   for (const bytes of [saved, gzipSync(saved)]) {
     const { started, ...facts } = await factsOfFile(bytes);
     expect(facts).toMatchObject({ bytes: 16_299, product: 'openbao', seal: { type: 'static' } });

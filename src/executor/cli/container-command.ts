@@ -4,7 +4,7 @@ import { SERVER_ENV } from '../../api/cluster/rehearsal.ts';
 import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
 import { shellWord } from '../../base/shell.ts';
 import { withoutPassword } from '../../base/urls.ts';
-import { manifestKey } from '../../snapshot/keys.ts';
+import { manifestKey } from '../../archive/keys.ts';
 import { filesOf } from '../config/sandbox-seal.ts';
 import type { SandboxSettings } from '../operations/open-backup.ts';
 import { hasStore } from './backup-source.ts';

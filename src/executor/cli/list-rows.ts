@@ -1,8 +1,8 @@
 import type { BackupRow } from '../../api/backup-rows.ts';
 import { byKey } from '../../base/paths.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
-import { shortId } from '../../snapshot/short-id.ts';
+import { shortId } from '../../archive/short-id.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue, Unusable } from '../repository/catalogue.ts';
 import { findMisdated, isFuture, misdatedMessage } from '../../history/latest.ts';

@@ -1,5 +1,5 @@
 import type { Inventory, ReportedResult } from '../../api/report.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
 
 /** The values of the metrics file that show vanished and overwritten backups. */
 export interface LossMetrics {

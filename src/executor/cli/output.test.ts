@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
-import { shortId } from '../../snapshot/short-id.ts';
+import { shortId } from '../../archive/short-id.ts';
 import type { GivenFlags } from '../config/settings.ts';
 import { backup, LOCATION } from '../testing/backups.ts';
 import type { Command } from './command.ts';

@@ -1,5 +1,5 @@
-import type { RehearsalResult } from '../operations/rehearse.ts';
-import { markRehearsed, verifyOlder } from '../operations/verify-older.ts';
+import type { RehearsalResult } from '../operations/rehearse/rehearse.ts';
+import { markRehearsed, verifyOlder } from '../operations/verify/older.ts';
 import { LATEST } from '../repository/select.ts';
 import type { BackupSource } from './backup-source.ts';
 import type { CommandInput } from './command.ts';

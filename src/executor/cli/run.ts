@@ -8,7 +8,7 @@ import { asFailure, Failure, sentence } from '../../base/failure.ts';
 import { withoutToken } from '../../base/named-file.ts';
 import { withoutPassword } from '../../base/urls.ts';
 import { traceRequests } from '../../base/verbose.ts';
-import { isShortId } from '../../snapshot/short-id.ts';
+import { isShortId } from '../../archive/short-id.ts';
 import type { ConfiguredSetting } from '../config/config-file.ts';
 import { readSettings, type GivenFlags, type GivenSettings } from '../config/settings.ts';
 import type { Command, CommandInput, CommandResult } from './command.ts';

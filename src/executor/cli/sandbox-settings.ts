@@ -1,6 +1,6 @@
 import process from 'node:process';
 import { unsealKeySource, type UnsealKeySource } from '../../api/unseal-keys.ts';
-import type { BackupFacts } from '../../snapshot/facts.ts';
+import type { BackupFacts } from '../../archive/facts.ts';
 import { sandboxSettings } from '../config/sandbox.ts';
 import { ambiguousFiles, replacedOptions } from '../config/sandbox-seal.ts';
 import { readSnapshotFacts } from '../inspect/snapshot-facts.ts';

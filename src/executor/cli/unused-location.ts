@@ -1,5 +1,5 @@
 import { Failure } from '../../base/failure.ts';
-import { isProbeKey } from '../../snapshot/keys.ts';
+import { isProbeKey } from '../../archive/keys.ts';
 import { openRepository } from '../config/repository.ts';
 import type { Repository } from '../repository/repository.ts';
 import { AmbiguousLatest, LATEST } from '../repository/select.ts';

@@ -1,6 +1,6 @@
 import { Failure } from '../../base/failure.ts';
-import { verifyAll } from '../operations/verify-all.ts';
-import { isFailed, type Verdict } from '../operations/verify-stored.ts';
+import { verifyAll } from '../operations/verify/all.ts';
+import { isFailed, type Verdict } from '../operations/verify/stored.ts';
 import { LATEST } from '../repository/select.ts';
 import { openSource } from './backup-source.ts';
 import type { CommandInput, CommandResult } from './command.ts';

@@ -1,8 +1,8 @@
 import { Option } from 'commander';
 import { parseTime } from '../../base/parse-time.ts';
 import { shellWord } from '../../base/shell.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
-import { isShortId, keysWithId } from '../../snapshot/short-id.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import { isShortId, keysWithId } from '../../archive/short-id.ts';
 import { openRepository, type SourceSettings } from '../config/repository.ts';
 import { lastIntact, type Fate } from '../repository/lost-backups.ts';
 import { LATEST } from '../repository/select.ts';

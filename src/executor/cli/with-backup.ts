@@ -1,6 +1,6 @@
 import { asFailure, Failure } from '../../base/failure.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 import { latestBackup } from '../../history/latest.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';

@@ -1,6 +1,6 @@
 import type { Settings } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
-import { BACKUP_KINDS, type BackupKind } from '../../snapshot/keys.ts';
+import { BACKUP_KINDS, type BackupKind } from '../../archive/keys.ts';
 
 /**
  * The kind of this run's backup. Jobs of a CronJob are named `<cronjob>-<minutes since 1970>`; that is all a pod can see of it,

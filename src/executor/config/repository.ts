@@ -4,7 +4,7 @@ import { targetFrom } from '../../api/target-settings.ts';
 import type { Target } from '../../api/target.ts';
 import { trimSlashes } from '../../base/paths.ts';
 import { parseDuration } from '../../base/units.ts';
-import type { BackupLocation } from '../../snapshot/keys.ts';
+import type { BackupLocation } from '../../archive/keys.ts';
 import { Repository } from '../repository/repository.ts';
 import { readSecretFolder } from './secret-folder.ts';
 import { missingSetting, requireSetting } from './settings.ts';

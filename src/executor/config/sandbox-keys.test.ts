@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { formatSealKeyFile } from '../../api/seal-key-file.ts';
+import { formatSealKeyFile } from '../../seal-keys/key-file.ts';
 import { aSealKey } from '../../api/testing/seal-keys.ts';
-import { aManifest } from '../../snapshot/testing/manifest.ts';
+import { aManifest } from '../../archive/testing/manifest.ts';
 import type { SealNeeds } from './sandbox-keys.ts';
 import { sandboxSettings } from './sandbox.ts';
 

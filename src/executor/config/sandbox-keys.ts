@@ -6,13 +6,13 @@ import {
   parseSealKeyFile,
   RETIRED_PREFIX,
   type KeyEntries,
-} from '../../api/seal-key-file.ts';
+} from '../../seal-keys/key-file.ts';
 import { digestOf } from '../../base/digest.ts';
 import { Failure } from '../../base/failure.ts';
 import { readText } from '../../base/given-text.ts';
 import { readRepeatably } from '../../base/named-file.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
-import type { BackupFacts } from '../../snapshot/facts.ts';
+import type { BackupFacts } from '../../archive/facts.ts';
 import { isConfigMap } from './sandbox-seal.ts';
 
 /** What is known about the seal of a backup. Empty before a backup is chosen. */

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
-import { aManifest } from '../../snapshot/testing/manifest.ts';
+import { aManifest } from '../../archive/testing/manifest.ts';
 import { ambiguousFiles, replacedOptions } from './sandbox-seal.ts';
 import { sandboxSettings } from './sandbox.ts';
 

@@ -10,7 +10,7 @@ import { readDocument, readRepeatably } from '../../base/named-file.ts';
 import { requireShallowYaml } from '../../base/yaml-depth.ts';
 import { joinItems, parseConfiguration, type Block } from '../../sandbox/hcl.ts';
 import { sealIn, sealsIn, type Seal } from '../../sandbox/seal-configuration.ts';
-import { fitOf } from '../../snapshot/fit.ts';
+import { fitOf } from '../../archive/fit.ts';
 
 const FLAG = '--seal-file';
 const CONFIGURATION_FILE = /\.(hcl|json)$/;

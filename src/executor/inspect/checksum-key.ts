@@ -1,6 +1,6 @@
 import { Failure } from '../../base/failure.ts';
 import type { SandboxInput } from '../../sandbox/sandbox.ts';
-import type { VerifiedArchive } from '../../snapshot/archive.ts';
+import type { VerifiedArchive } from '../../archive/archive.ts';
 
 /**
  * Fails if a static seal lacks the key that signed the checksums of a backup. After a change of keys a sandbox opens the backup

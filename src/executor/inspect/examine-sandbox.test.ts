@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
 import { requireAnyEngine } from '../../sandbox/engines.ts';
-import { aManifest } from '../../snapshot/testing/manifest.ts';
+import { aManifest } from '../../archive/testing/manifest.ts';
 import { checkEngines } from './examine-sandbox.ts';
 import { requireSecret } from './known-secret.ts';
 

@@ -12,9 +12,9 @@ import {
   type MountedEngines,
 } from '../../sandbox/engines.ts';
 import { takeSnapshot } from '../../sandbox/requests.ts';
-import { manifestIn, type BackupFacts } from '../../snapshot/facts.ts';
-import type { StateSummary } from '../../snapshot/state.ts';
-import { verifyStream } from '../../snapshot/verify-stream.ts';
+import { manifestIn, type BackupFacts } from '../../archive/facts.ts';
+import type { StateSummary } from '../../archive/state.ts';
+import { verifyStream } from '../../archive/verify-stream.ts';
 import { requireSecret } from './known-secret.ts';
 
 /** What a sandbox is checked for. */

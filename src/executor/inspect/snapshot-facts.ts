@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import { parseJson } from '../../base/json.ts';
 import { readBeginning } from '../../sandbox/core-entries.ts';
-import { manifestIn, sideOf, type BackupFacts, type SnapshotFacts } from '../../snapshot/facts.ts';
-import type { BackupSide } from '../../snapshot/fit.ts';
-import { bytesField } from '../../snapshot/protobuf.ts';
-import { sealKeyId } from '../../snapshot/seal.ts';
-import { entryAt } from '../../snapshot/state.ts';
+import { manifestIn, sideOf, type BackupFacts, type SnapshotFacts } from '../../archive/facts.ts';
+import type { BackupSide } from '../../archive/fit.ts';
+import { bytesField } from '../../archive/protobuf.ts';
+import { sealKeyId } from '../../archive/seal.ts';
+import { entryAt } from '../../archive/state.ts';
 import { peek, type SnapshotReader } from '../repository/snapshot-reader.ts';
 
 /** Each version that has run the cluster left an entry with its name here. */

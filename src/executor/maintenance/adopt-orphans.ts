@@ -1,7 +1,7 @@
 import { Failure, messageOf } from '../../base/failure.ts';
 import { isOtherLog } from '../../history/raft-log.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
-import { ADOPTED, describeArchive, type BackupManifest } from '../../snapshot/manifest.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import { ADOPTED, describeArchive, type BackupManifest } from '../../archive/manifest.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import type { Repository } from '../repository/repository.ts';

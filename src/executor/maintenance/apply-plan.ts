@@ -1,6 +1,6 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { manifestKey, parseObjectKey } from '../../snapshot/keys.ts';
+import { manifestKey, parseObjectKey } from '../../archive/keys.ts';
 import type { Deletion } from '../../history/retention.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';

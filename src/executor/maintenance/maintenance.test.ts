@@ -1,9 +1,9 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
-import { manifestKey } from '../../snapshot/keys.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { pack, snapshotFiles } from '../../snapshot/testing/generate.ts';
+import { manifestKey } from '../../archive/keys.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
+import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { runMaintenance, type MaintenanceResult, type MaintenanceInput } from './maintenance.ts';
 import { newestOf } from '../repository/inventory.ts';

@@ -1,8 +1,8 @@
 import type { Inventory, ReportedBackup, ReportedVerdict } from '../../api/report.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { byKey } from '../../base/paths.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 import type { RetentionPlan, RetentionPolicy } from '../../history/retention.ts';
 import { judge } from '../../history/verdict.ts';
 import { hasLimit } from '../../history/retention-limits.ts';

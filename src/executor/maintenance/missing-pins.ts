@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { Failure } from '../../base/failure.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
 import { unmatchedPins } from '../../history/retention-rules.ts';
-import { isShortId } from '../../snapshot/short-id.ts';
+import { isShortId } from '../../archive/short-id.ts';
 
 /** The error for a pin that names no backup, with the backups next to it in time; undefined if all pins exist. */
 export function missingPinFailure({ missingPins = [], keep }: RetentionPlan): Failure | undefined {

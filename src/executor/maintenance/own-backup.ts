@@ -1,5 +1,5 @@
 import { asFailure, Failure } from '../../base/failure.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 import { isArchiveClass } from '../../stores/archive-class.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import { formatManifest, readManifest } from '../repository/manifest-io.ts';

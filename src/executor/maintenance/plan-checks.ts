@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
 import { withoutKey } from '../repository/object-faults.ts';
 import type { CheckDepth, Repository } from '../repository/repository.ts';

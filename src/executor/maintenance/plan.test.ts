@@ -1,10 +1,10 @@
 import { expect, jest, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
-import { manifestKey } from '../../snapshot/keys.ts';
-import { describeArchive, type BackupManifest } from '../../snapshot/manifest.ts';
-import { pack, snapshotFiles } from '../../snapshot/testing/generate.ts';
-import { readState } from '../../snapshot/testing/read-state.ts';
+import { manifestKey } from '../../archive/keys.ts';
+import { describeArchive, type BackupManifest } from '../../archive/manifest.ts';
+import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
+import { readState } from '../../archive/testing/read-state.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { summarizeBackups } from '../repository/inventory.ts';
 import type { Repository } from '../repository/repository.ts';

@@ -1,4 +1,4 @@
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 import { isLegacy } from '../../history/earlier-releases.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../history/retention.ts';
 import { newlyAccepted } from '../../history/line.ts';

@@ -3,7 +3,7 @@ import {
   manifestSchema,
   requireDescribed,
   type BackupManifest,
-} from '../../snapshot/manifest.ts';
+} from '../../archive/manifest.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { canBeRecounted } from '../../history/earlier-releases.ts';
 import type { Repository } from '../repository/repository.ts';

@@ -1,7 +1,7 @@
 /** The small objects by which later runs, and other programs, know what one run has decided. */
 import { isAfter, timeOfRestore } from '../../history/history.ts';
 import type { StoredBreak } from '../../history/break.ts';
-import { acceptedKey, endedKey, parseObjectKey, restoreTime } from '../../snapshot/keys.ts';
+import { acceptedKey, endedKey, parseObjectKey, restoreTime } from '../../archive/keys.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { ignoreRefusal } from '../repository/small-objects.ts';

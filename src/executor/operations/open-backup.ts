@@ -1,8 +1,8 @@
 import { NeedsUnsealKeys } from '../../api/unseal-keys.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { openSandbox, type Sandbox, type SandboxInput } from '../../sandbox/sandbox.ts';
-import { toleratedWarning } from '../../snapshot/archive.ts';
-import { requireFacts, type BackupFacts } from '../../snapshot/facts.ts';
+import { toleratedWarning } from '../../archive/archive.ts';
+import { requireFacts, type BackupFacts } from '../../archive/facts.ts';
 import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
 import type { Candidate } from '../repository/select.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';

@@ -1,8 +1,8 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
 import { byKey } from '../../base/paths.ts';
-import { manifestKey } from '../../snapshot/keys.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import { manifestKey } from '../../archive/keys.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import type { Leftover } from '../../history/retention-missing.ts';
 import type { History } from '../../history/history.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { Bucket } from '../../simulation/store/bucket.ts';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
-import { manifestKey } from '../../snapshot/keys.ts';
+import { manifestKey } from '../../archive/keys.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import type { Changes } from './changes.ts';
 import { describeChanges, fatesIn, lastIntact } from './lost-backups.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
-import { ArchiveVerifier } from '../../snapshot/archive.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import { ArchiveVerifier } from '../../archive/archive.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 
 const metaSchema = z.object({ Index: z.int(), Term: z.int() });
 

@@ -1,6 +1,6 @@
 import { Failure } from '../../base/failure.ts';
-import { isOwnKey, parseObjectKey } from '../../snapshot/keys.ts';
-import { findById, isShortId } from '../../snapshot/short-id.ts';
+import { isOwnKey, parseObjectKey } from '../../archive/keys.ts';
+import { findById, isShortId } from '../../archive/short-id.ts';
 import { snapshotKeyOf } from './listing.ts';
 import type { Repository } from './repository.ts';
 

@@ -1,6 +1,6 @@
 import { printable } from '../../base/layout.ts';
 import { shellWord } from '../../base/shell.ts';
-import { isForeignKey } from '../../snapshot/foreign-key.ts';
+import { isForeignKey } from '../../archive/foreign-key.ts';
 import type { Repository } from './repository.ts';
 
 /** The bucket may be large and shared: twenty pages of a listing. */

@@ -1,5 +1,5 @@
 import type { Inventory, ReportedBackup, ReportedHold, ReportedVerdict } from '../../api/report.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 import type { Catalogue } from './catalogue.ts';
 import type { Changes } from './changes.ts';
 import { findMisdated, newestBackup } from '../../history/latest.ts';

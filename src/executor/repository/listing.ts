@@ -5,7 +5,7 @@ import {
   isRecordKey,
   parseObjectKey,
   pruneRecordNumber,
-} from '../../snapshot/keys.ts';
+} from '../../archive/keys.ts';
 import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
 import { SIDECAR_KINDS } from './sidecars.ts';
 

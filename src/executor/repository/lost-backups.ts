@@ -1,5 +1,5 @@
 import type { Inventory } from '../../api/report.ts';
-import { manifestKey, parseObjectKey } from '../../snapshot/keys.ts';
+import { manifestKey, parseObjectKey } from '../../archive/keys.ts';
 import type { Histories, ObjectVersion } from '../../stores/store.ts';
 import { isMarker } from '../../stores/versions.ts';
 import type { Listing } from './listing.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { manifestKey } from '../../snapshot/keys.ts';
+import { manifestKey } from '../../archive/keys.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { LATEST, selectBackup } from './select.ts';
 

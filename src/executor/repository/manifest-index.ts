@@ -1,5 +1,5 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
-import { indexKey, indexNumber } from '../../snapshot/keys.ts';
+import { indexKey, indexNumber } from '../../archive/keys.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { entriesThatFit, formatIndex, MAX_INDEX, parseIndex, type IndexEntry } from './index-format.ts';
 import type { Listing } from './listing.ts';

@@ -1,6 +1,6 @@
 import { Failure } from '../../base/failure.ts';
-import { isSameBackup, manifestKey } from '../../snapshot/keys.ts';
-import { parseManifest, type BackupManifest } from '../../snapshot/manifest.ts';
+import { isSameBackup, manifestKey } from '../../archive/keys.ts';
+import { parseManifest, type BackupManifest } from '../../archive/manifest.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { readText, type TextReader } from './small-objects.ts';
 

@@ -1,4 +1,4 @@
-import { parseObjectKey } from '../../snapshot/keys.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
 import type { Repository } from './repository.ts';
 
 /** The bucket may be large and shared: five pages of a listing. */

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { checkPrefix } from '../../snapshot/keys.ts';
+import { checkPrefix } from '../../archive/keys.ts';
 import { listUntilShown, type StoreFolder } from './unlisted.ts';
 
 /** The permissions on a store that a backup uses, in the order in which they are tested. Only `write` is required. */

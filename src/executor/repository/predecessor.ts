@@ -4,7 +4,7 @@ import { acceptsBackup, backupName } from '../../history/acceptance.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { byFinish, latestBackup, newestBackup } from '../../history/latest.ts';
 import type { LatestQuery } from '../../history/verdict.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
 
 /** `inventory.predecessor`. */

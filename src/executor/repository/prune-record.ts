@@ -1,4 +1,4 @@
-import { pruneRecordKey, pruneRecordNumber } from '../../snapshot/keys.ts';
+import { pruneRecordKey, pruneRecordNumber } from '../../archive/keys.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
 import { countPruned, type ListedFolder, type PruneRecord } from './changes.ts';
 import { ignoreRefusal } from './small-objects.ts';

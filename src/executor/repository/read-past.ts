@@ -18,7 +18,7 @@ import {
   startedSchema,
   type Stored,
 } from '../../history/records.ts';
-import { acceptedBackup, endedKey, restoreTime } from '../../snapshot/keys.ts';
+import { acceptedBackup, endedKey, restoreTime } from '../../archive/keys.ts';
 import { snapshotKeyOf, type Listing } from './listing.ts';
 import { RECORDS, sidecarKey } from './sidecars.ts';
 

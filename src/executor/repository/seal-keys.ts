@@ -1,5 +1,5 @@
 import type { Inventory } from '../../api/report.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 
 /** The seal keys that backups need, the one that was retired first at the start. A Shamir seal names none. */
 export function neededSealKeys(

@@ -1,8 +1,8 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { asFailure, Failure, sentence, type FailureCode } from '../../base/failure.ts';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
-import { manifestKey, objectKey } from '../../snapshot/keys.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import { manifestKey, objectKey } from '../../archive/keys.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 import { backupsToTry, selectBackup, LATEST, type BackupSelector } from './select.ts';
 import { historyOf, type MarkedBackup } from '../../history/testing/past.ts';
 import { judge, type LatestQuery } from '../../history/verdict.ts';

@@ -1,6 +1,6 @@
 import { Failure } from '../../base/failure.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 import { isOrdinary, type ListedBackup } from '../../history/backup.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
 import {

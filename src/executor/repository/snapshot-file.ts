@@ -1,8 +1,8 @@
 import { createReadStream } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { asFailure, Failure, messageOf } from '../../base/failure.ts';
-import { manifestKey } from '../../snapshot/keys.ts';
-import { parseManifest } from '../../snapshot/manifest.ts';
+import { manifestKey } from '../../archive/keys.ts';
+import { parseManifest } from '../../archive/manifest.ts';
 import type { SelectedBackup } from './select.ts';
 import { unwrapping, type SnapshotReader } from './snapshot-reader.ts';
 

@@ -2,9 +2,9 @@ import { pipeline, Readable } from 'node:stream';
 import { constants, createGunzip, gunzipSync } from 'node:zlib';
 import { borrow } from '../../base/borrow.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { GZIP_SIGNATURE } from '../../snapshot/gzip-header.ts';
-import { invalidSnapshot } from '../../snapshot/invalid-snapshot.ts';
-import { verifyStream } from '../../snapshot/verify-stream.ts';
+import { GZIP_SIGNATURE } from '../../archive/gzip-header.ts';
+import { invalidSnapshot } from '../../archive/invalid-snapshot.ts';
+import { verifyStream } from '../../archive/verify-stream.ts';
 import type { Repository } from './repository.ts';
 
 /** Reads snapshots by their keys or paths. */

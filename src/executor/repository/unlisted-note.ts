@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
-import { manifestKey, parseObjectKey, unlistedKey } from '../../snapshot/keys.ts';
+import { manifestKey, parseObjectKey, unlistedKey } from '../../archive/keys.ts';
 import type { Catalogue } from './catalogue.ts';
 import type { Repository } from './repository.ts';
 

@@ -1,7 +1,7 @@
 import { Failure } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
 import { formatDuration } from '../../base/units.ts';
-import { manifestKey, parseObjectKey } from '../../snapshot/keys.ts';
+import { manifestKey, parseObjectKey } from '../../archive/keys.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { isFuture } from '../../history/latest.ts';
 import { listObjects, type Listing } from './listing.ts';

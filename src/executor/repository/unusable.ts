@@ -1,5 +1,5 @@
 import { Failure } from '../../base/failure.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
 import type { LatestQuery } from '../../history/verdict.ts';

@@ -1,11 +1,11 @@
 import { Readable } from 'node:stream';
 import { Bucket } from '../../simulation/store/bucket.ts';
 import { MemoryStore } from '../../simulation/store/memory-store.ts';
-import { manifestKey, objectKey } from '../../snapshot/keys.ts';
-import { describeArchive, type BackupManifest } from '../../snapshot/manifest.ts';
-import { pack, snapshotFiles } from '../../snapshot/testing/generate.ts';
-import { aManifest } from '../../snapshot/testing/manifest.ts';
-import { verifyStream } from '../../snapshot/verify-stream.ts';
+import { manifestKey, objectKey } from '../../archive/keys.ts';
+import { describeArchive, type BackupManifest } from '../../archive/manifest.ts';
+import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
+import { aManifest } from '../../archive/testing/manifest.ts';
+import { verifyStream } from '../../archive/verify-stream.ts';
 import { Repository } from '../repository/repository.ts';
 
 /** The current time in tests. */

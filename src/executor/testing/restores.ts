@@ -1,5 +1,5 @@
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
-import { startRecord } from '../operations/restore-records.ts';
+import { startRecord } from '../operations/restore/records.ts';
 import { repositoryIn } from './backups.ts';
 
 /** Leaves the records of a restore that takes over. Without the cluster ID that it has given the servers, it is not confirmed. */

@@ -1,7 +1,7 @@
 import type { BreakMark } from '../history.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 import { type RetentionPlan } from '../retention.ts';
-import { aManifest } from '../../snapshot/testing/manifest.ts';
+import { aManifest } from '../../archive/testing/manifest.ts';
 import { type MarkedBackup, type RestoreMark, marksAfter, planWithMarks } from './past.ts';
 
 /** Milliseconds. */

@@ -1,8 +1,8 @@
 import type { Random } from '../../base/testing/oracle.ts';
-import { objectKey, type BackupKind } from '../../snapshot/keys.ts';
+import { objectKey, type BackupKind } from '../../archive/keys.ts';
 import { type RetentionPlan, type RetentionPolicy } from '../retention.ts';
 import { contentsOf, DAY } from './days.ts';
-import { aManifest } from '../../snapshot/testing/manifest.ts';
+import { aManifest } from '../../archive/testing/manifest.ts';
 import { type MarkedBackup, planWithMarks } from './past.ts';
 
 /** Milliseconds. */

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { KubeClient } from '../../kube/client.ts';
-import type { Outcome } from '../../model/backup/job-outcome.ts';
+import type { Outcome } from '../../health/job-outcome.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { changedCluster, forbidden, stateOf } from '../testing/states.ts';

@@ -5,7 +5,7 @@ import { ADMIN } from '../../model/administrator.ts';
 import type { Access, Reader } from '../connection/access.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
 import { loginHint, type Login } from '../live/session.ts';
-import { logIn, NoAdminLogin, readPassword } from './login-token.ts';
+import { logIn, NoAdminLogin, readPassword } from './login/token.ts';
 
 /**
  * The login of `kubectl openbao login`, for a user without a token.

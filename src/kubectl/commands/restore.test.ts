@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { BackupMade } from '../../model/backup/history.ts';
+import type { BackupMade } from '../../health/history.ts';
 import { chooseBackup, requireNotDiscarded } from '../state/choose-backup.ts';
 import { describeRestore } from '../render/restore.ts';
 import { requireLogin, untilRestored } from './restore.ts';

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { Failure } from '../../base/failure.ts';
-import { SERVICE_ACCOUNT } from '../../kube/connection.ts';
+import { SERVICE_ACCOUNT } from '../../kube/connect.ts';
 import { asArguments, flagValue, type GlobalFlags } from './global-flags.ts';
 import { kubectlError, runKubectl } from './kubectl.ts';
 

@@ -1,6 +1,6 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { BACKUP_COPIED, copyJobName, isFailing, type CopyStatus } from '../../model/backup/copies.ts';
-import { acceptCommand } from '../../model/backup/history.ts';
+import { BACKUP_COPIED, copyJobName, isFailing, type CopyStatus } from '../../health/copies.ts';
+import { acceptCommand } from '../../health/history.ts';
 import type { Advice, Subject } from './subject.ts';
 
 /** Advice for each copy that needs attention. */

@@ -1,10 +1,10 @@
 import type { UnusableSecret } from '../../api/cluster/status.ts';
 import type { Condition } from '../../api/condition.ts';
 import { shellWord } from '../../base/shell.ts';
-import { acceptCommand, isInherited, predecessorCommands } from '../../model/backup/history.ts';
-import { withoutCommands } from '../../model/backup/login.ts';
+import { acceptCommand, isInherited, predecessorCommands } from '../../health/history.ts';
+import { withoutCommands } from '../../model/backup-login.ts';
 import type { Member } from '../../model/members.ts';
-import { missingSealKey } from '../../model/seal-keys.ts';
+import { missingSealKey } from '../../seal-keys/keys.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { SEAL_KEY_FIELD, type Advice, type Subject } from './subject.ts';
 

@@ -1,6 +1,6 @@
 import { isInitProgressing } from '../../api/cluster/init-from.ts';
 import type { Condition } from '../../api/condition.ts';
-import { withoutCommands } from '../../model/backup/login.ts';
+import { withoutCommands } from '../../model/backup-login.ts';
 import { initRestoreName } from '../../model/restores.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { awaitsKey, loadKeyCommand } from './advice-on-data.ts';

@@ -1,7 +1,7 @@
 import { isInitProgressing } from '../../api/cluster/init-from.ts';
 import { blockingStall, type Condition } from '../../api/condition.ts';
 import { isTrue } from '../../kube/conditions.ts';
-import { LOGIN_REASONS, withoutCommands } from '../../model/backup/login.ts';
+import { LOGIN_REASONS, withoutCommands } from '../../model/backup-login.ts';
 import type { Member } from '../../model/members.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { adviceOnCopies } from './advice-on-copies.ts';

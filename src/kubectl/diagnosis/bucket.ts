@@ -4,10 +4,10 @@ import { withoutStop } from '../../base/failure.ts';
 import type { FailureCode } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { BackupStatus } from '../../model/backup/history.ts';
-import { BACKUPS_INTACT } from '../../model/backup/intact.ts';
-import { withoutCommands } from '../../model/backup/login.ts';
-import { isMissingFrom, LIST_BACKUPS } from '../../model/backup/losses.ts';
+import type { BackupStatus } from '../../health/history.ts';
+import { BACKUPS_INTACT } from '../../health/intact.ts';
+import { withoutCommands } from '../../model/backup-login.ts';
+import { isMissingFrom, LIST_BACKUPS } from '../../health/losses.ts';
 import type { Advice, Subject } from './subject.ts';
 
 type Cluster = Pick<Stored<OpenBaoCluster>, 'metadata' | 'status'>;

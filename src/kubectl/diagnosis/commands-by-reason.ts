@@ -1,7 +1,7 @@
 import { DEFAULT_AUDIENCE } from '../../api/audience.ts';
 import type { UnusableSecret } from '../../api/cluster/status.ts';
 import { shellWord } from '../../base/shell.ts';
-import { commandsToFixLogin } from '../../model/backup/login.ts';
+import { commandsToFixLogin } from '../../model/backup-login.ts';
 import { volumeOf, type Component } from '../../model/names.ts';
 import { SEAL_KEY_FIELD, type Subject } from './subject.ts';
 

@@ -2,10 +2,10 @@ import { isInitProgressing } from '../../api/cluster/init-from.ts';
 import type { RotationStatus } from '../../api/cluster/unseal-rotation.ts';
 import type { Condition } from '../../api/condition.ts';
 import { shellWord } from '../../base/shell.ts';
-import { regularBackups } from '../../model/backup/history.ts';
+import { regularBackups } from '../../health/history.ts';
 import { EMERGENCY_LOGIN } from '../../model/emergency-login.ts';
 import { restoreAfter } from '../../model/restores.ts';
-import { isFinal } from '../../model/seal-key-rotation.ts';
+import { isFinal } from '../../seal-keys/rotation.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { hintOnEarlierKeys } from './advice-on-data.ts';
 import {

@@ -2,7 +2,7 @@ import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
 import { isTrue } from '../../kube/conditions.ts';
 import type { Stored } from '../../kube/object.ts';
-import { failedRuns } from '../../model/backup/history.ts';
+import { failedRuns } from '../../health/history.ts';
 import { observeMembers, type Member } from '../../model/members.ts';
 import { memberSets, namesOf } from '../../model/names.ts';
 import type { ClusterState } from '../state/cluster-state.ts';

@@ -1,8 +1,8 @@
-import { keysById, keysInData, RETIRED_PREFIX, type KeyEntries } from '../../api/seal-key-file.ts';
+import { keysById, keysInData, RETIRED_PREFIX, type KeyEntries } from '../../seal-keys/key-file.ts';
 import { digestOf } from '../../base/digest.ts';
 import { Failure } from '../../base/failure.ts';
-import { manualKeyField } from '../../model/seal-key-rotation.ts';
-import { LOADED } from '../../model/seal-keys.ts';
+import { manualKeyField } from '../../seal-keys/rotation.ts';
+import { LOADED } from '../../seal-keys/keys.ts';
 import type { SealKeyState } from '../state/seal-key-state.ts';
 import { emptyLocation, IF_DATA_EXPECTED } from './advice-on-init.ts';
 import { idsIn, keysOfBackups, lacking, withRetired, type FoundKeys } from './seal-key-sources.ts';

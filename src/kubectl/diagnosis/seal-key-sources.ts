@@ -1,4 +1,4 @@
-import { keysById, keysInData, RETIRED_PREFIX, type KeyEntries } from '../../api/seal-key-file.ts';
+import { keysById, keysInData, RETIRED_PREFIX, type KeyEntries } from '../../seal-keys/key-file.ts';
 import { digestOf } from '../../base/digest.ts';
 import { Failure } from '../../base/failure.ts';
 import type { ReadMemberKeys } from '../state/member-keys.ts';

@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { isRefusal } from '../../kube/failure.ts';
 import { Job, type CronJob } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
-import { EXECUTOR } from '../../model/backup/job-failure.ts';
-import { jobFromCronJob } from '../../model/backup/job-from-cron-job.ts';
+import { EXECUTOR } from '../../health/job-failure.ts';
+import { jobFromCronJob } from '../../model/job-from-cron-job.ts';
 import type { Access } from '../connection/access.ts';
 
 type Container = NonNullable<NonNullable<Job['spec']>['template']['spec']>['containers'][number];

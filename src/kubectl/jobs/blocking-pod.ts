@@ -1,4 +1,4 @@
-import { hasEnded, lossOf } from '../../model/backup/job-failure.ts';
+import { hasEnded, lossOf } from '../../health/job-failure.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { kubectlCommand, type Access, type Reader } from '../connection/access.ts';

@@ -1,7 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ReportedResult } from '../../api/report.ts';
 import type { Stored } from '../../kube/object.ts';
-import { problemOf, type Outcome } from '../../model/backup/job-outcome.ts';
+import { problemOf, type Outcome } from '../../health/job-outcome.ts';
 import type { Access } from '../connection/access.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
 import { shownSpecOf } from '../state/shown-spec.ts';

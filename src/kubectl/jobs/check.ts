@@ -1,8 +1,8 @@
 import { readReport, type ReportedResult } from '../../api/report.ts';
 import type { CronJob, Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
-import { EXECUTOR } from '../../model/backup/job-failure.ts';
-import type { Outcome } from '../../model/backup/job-outcome.ts';
+import { EXECUTOR } from '../../health/job-failure.ts';
+import type { Outcome } from '../../health/job-outcome.ts';
 import type { Access } from '../connection/access.ts';
 import { readKubectl } from '../connection/kubectl.ts';
 import { adHocJob, stampOf, withJob } from './ad-hoc-job.ts';

@@ -3,7 +3,7 @@ import { readReport } from '../../api/report.ts';
 import type { UnsealKeySource } from '../../api/unseal-keys.ts';
 import { Failure, FAILURES } from '../../base/failure.ts';
 import type { Stored } from '../../kube/object.ts';
-import { EXECUTOR, executorIn } from '../../model/backup/job-failure.ts';
+import { EXECUTOR, executorIn } from '../../health/job-failure.ts';
 import type { Access } from '../connection/access.ts';
 import { runKubectl } from '../connection/kubectl.ts';
 import { findRehearsalCronJob } from '../state/cron-jobs.ts';

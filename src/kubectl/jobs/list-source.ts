@@ -1,7 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
-import { executorIn } from '../../model/backup/job-failure.ts';
+import { executorIn } from '../../health/job-failure.ts';
 import { namesOf } from '../../model/names.ts';
 import type { Access, Reader } from '../connection/access.ts';
 

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { backupTable } from '../../api/backup-rows.ts';
 import type { CronJob } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { EXECUTOR } from '../../model/backup/job-failure.ts';
+import { EXECUTOR } from '../../health/job-failure.ts';
 import { reportInLog } from './check.ts';
 import { listJob, readList, withMissingLatest } from './list.ts';
 

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import type { Outcome } from '../../model/backup/job-outcome.ts';
+import type { Outcome } from '../../health/job-outcome.ts';
 import { describeDoctorResult, doctorResult } from '../commands/doctor.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import { Redactor } from '../redaction/redact.ts';

@@ -7,9 +7,9 @@ import { SETTINGS, type SettingName } from '../../api/settings.ts';
 import { settingsFrom, TARGET_SETTINGS } from '../../api/target-settings.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import { findCopy, keyInCopy } from '../../model/backup/copies.ts';
-import { copyAccess } from '../../model/backup/copy-volumes.ts';
-import { EXECUTOR } from '../../model/backup/job-failure.ts';
+import { findCopy, keyInCopy } from '../../health/copies.ts';
+import { copyAccess } from '../../model/copy-volumes.ts';
+import { EXECUTOR } from '../../health/job-failure.ts';
 import { shownSpecOf } from '../state/shown-spec.ts';
 
 /** The flag `--copy`. */

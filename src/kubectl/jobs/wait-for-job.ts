@@ -3,7 +3,7 @@ import { Failure, FAILURES, type FailureCode } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import type { Ref, Stored } from '../../kube/object.ts';
-import { outcomeOf, podOf, problemOf, type Outcome } from '../../model/backup/job-outcome.ts';
+import { outcomeOf, podOf, problemOf, type Outcome } from '../../health/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
 import type { Access } from '../connection/access.ts';
 import { CoreEvent, listIfAllowed } from '../state/if-allowed.ts';

@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib';
-import { TAR_BLOCK, tarFile } from '../../snapshot/tar-header.ts';
+import { TAR_BLOCK, tarFile } from '../../archive/tar-header.ts';
 
 /** Packs text files into a tar.gz, below one folder. */
 export function archiveOf(folder: string, files: Readonly<Record<string, string>>): Buffer {

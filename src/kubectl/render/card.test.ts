@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { dataOfKeys, formatSealKeyFile } from '../../api/seal-key-file.ts';
+import { dataOfKeys, formatSealKeyFile } from '../../seal-keys/key-file.ts';
 import { CronJob, Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { Access, Reader } from '../connection/access.ts';

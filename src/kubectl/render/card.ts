@@ -1,7 +1,7 @@
 import { formatDuration } from '../../base/units.ts';
-import { describeSealKeys } from '../../model/backup/needed-seal-keys.ts';
-import { describeDoubt } from '../../model/backup/doubts.ts';
-import type { RehearsalStatus } from '../../model/backup/rehearsals.ts';
+import { describeSealKeys } from '../../seal-keys/needed.ts';
+import { describeDoubt } from '../../health/doubts.ts';
+import type { RehearsalStatus } from '../../health/rehearsals.ts';
 import type { Card, CardSeal } from '../state/card.ts';
 import { kubernetesStepOf, stepsOf } from './card-steps.ts';
 import { breakCommand, WIDTH, wrap } from './text.ts';

@@ -1,6 +1,6 @@
 import { sentence } from '../../base/failure.ts';
 import { formatBytes } from '../../base/units.ts';
-import { isFailing, type CopyStatus } from '../../model/backup/copies.ts';
+import { isFailing, type CopyStatus } from '../../health/copies.ts';
 import type { CopyCheck } from '../jobs/check-copies.ts';
 import { describeCheck } from './check.ts';
 import { ageOf } from './text.ts';

@@ -1,4 +1,4 @@
-import { RETIRED_PREFIX } from '../../api/seal-key-file.ts';
+import { RETIRED_PREFIX } from '../../seal-keys/key-file.ts';
 import type { SealKeyState } from '../state/seal-key-state.ts';
 import { breakCommand, wrap } from './text.ts';
 

@@ -1,6 +1,6 @@
 import { formatBytes } from '../../base/units.ts';
-import { describeEarlierTarget } from '../../model/backup/earlier-targets.ts';
-import { describeSealKeys } from '../../model/backup/needed-seal-keys.ts';
+import { describeEarlierTarget } from '../../health/earlier-targets.ts';
+import { describeSealKeys } from '../../seal-keys/needed.ts';
 import { absenceOf } from '../../model/members.ts';
 import type { Backups, Overview, ShownMember } from '../diagnosis/overview.ts';
 import { describeAttention, describeHints, describeUnchecked } from './attention.ts';

@@ -1,4 +1,4 @@
-import { bytesField, varintAt } from '../../snapshot/protobuf.ts';
+import { bytesField, varintAt } from '../../archive/protobuf.ts';
 
 /** What a server has applied, according to its `vault.db`. Without a leader, no API reports the term or the voters. */
 export interface RaftFile {

@@ -5,7 +5,7 @@ import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { RESCUED, rescueRecordOf } from '../../model/old-volumes.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
-import { digestOf, RETIRED_PREFIX } from '../../model/seal-keys.ts';
+import { digestOf, RETIRED_PREFIX } from '../../seal-keys/keys.ts';
 import { describeNewerBackup } from './describe.ts';
 import type { RescueFlags } from './plan.ts';
 import { untilRescued } from './rescue.ts';

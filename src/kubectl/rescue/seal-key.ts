@@ -2,8 +2,8 @@ import { specOf } from '../../api/cluster/resource.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Secret } from '../../kube/kinds.ts';
 import { namesOf } from '../../model/names.ts';
-import { availableKeys, digestOf, keyIdIn, RETIRED_PREFIX } from '../../model/seal-keys.ts';
-import { markedKeys } from '../../model/volume-keys.ts';
+import { availableKeys, digestOf, keyIdIn, RETIRED_PREFIX } from '../../seal-keys/keys.ts';
+import { markedKeys } from '../../seal-keys/volume-keys.ts';
 import type { Survey, SurveyedMember } from './survey.ts';
 
 const KEY_HINT =

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { CronJob } from '../../kube/kinds.ts';
-import { EXECUTOR } from '../../model/backup/job-failure.ts';
+import { EXECUTOR } from '../../health/job-failure.ts';
 import { apiWith, stateOf } from '../testing/states.ts';
 import { findAppliedCronJob } from './applied-retention.ts';
 

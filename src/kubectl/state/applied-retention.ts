@@ -6,7 +6,7 @@ import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import type { CronJob } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { executorIn } from '../../model/backup/job-failure.ts';
+import { executorIn } from '../../health/job-failure.ts';
 import { kubectlCommand, type Access, type Reader } from '../connection/access.ts';
 import { findBackupCronJob } from './cron-jobs.ts';
 import { shownSpecOf } from './shown-spec.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { BackupMade } from '../../model/backup/history.ts';
+import type { BackupMade } from '../../health/history.ts';
 import { backupForCard as chooseFor } from './card-backup.ts';
 import { wasPassedOver } from './may-be-empty.ts';
 

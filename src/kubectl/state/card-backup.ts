@@ -4,7 +4,7 @@ import type { ReportedDoubt } from '../../api/report.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { backupName } from '../../history/acceptance.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { BackupMade } from '../../model/backup/history.ts';
+import type { BackupMade } from '../../health/history.ts';
 import { restoreAfter } from '../../model/restores.ts';
 
 /** The backup on a card, and what speaks against it. */

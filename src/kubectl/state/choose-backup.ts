@@ -4,17 +4,12 @@ import { Failure } from '../../base/failure.ts';
 import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { Stored } from '../../kube/object.ts';
-import { findCopy } from '../../model/backup/copies.ts';
-import {
-  failedRuns,
-  hasSeveralPredecessors,
-  regularBackups,
-  type BackupMade,
-} from '../../model/backup/history.ts';
-import { describeDoubt } from '../../model/backup/doubts.ts';
-import { REPORT_LOST } from '../../model/backup/job-outcome.ts';
+import { findCopy } from '../../health/copies.ts';
+import { failedRuns, hasSeveralPredecessors, regularBackups, type BackupMade } from '../../health/history.ts';
+import { describeDoubt } from '../../health/doubts.ts';
+import { REPORT_LOST } from '../../health/job-outcome.ts';
 import { restoreAfter } from '../../model/restores.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
 import { shownSpecOf } from './shown-spec.ts';
 
 type BackupStatus = NonNullable<NonNullable<OpenBaoCluster['status']>['backup']>;

@@ -5,7 +5,7 @@ import { Pod } from '../../kube/kinds.ts';
 import type { KubeObject, Stored } from '../../kube/object.ts';
 import { namesOf } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
-import { sealKeysOf, type SealKeys } from '../../model/seal-keys.ts';
+import { sealKeysOf, type SealKeys } from '../../seal-keys/keys.ts';
 import { flagsTo, type Access, type Reader } from '../connection/access.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
 import { readOperatorStates, type OperatorState } from './operator.ts';

@@ -1,6 +1,6 @@
 import type { ClusterStatus } from '../../api/cluster/status.ts';
-import { hasSeveralPredecessors, isOfCluster, type BackupStatus } from '../../model/backup/history.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
+import { hasSeveralPredecessors, isOfCluster, type BackupStatus } from '../../health/history.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
 
 /** Whether a backup may be of a cluster that was recreated empty. Until a person has decided, only a single predecessor is not. */
 export function mayBeOfEmptyCluster(status: BackupStatus, key: string): boolean {

@@ -1,4 +1,4 @@
-import { keysInData, type KeyEntries } from '../../api/seal-key-file.ts';
+import { keysInData, type KeyEntries } from '../../seal-keys/key-file.ts';
 import { PATHS } from '../../model/server-pod.ts';
 import type { Access } from '../connection/access.ts';
 import { kubectlExec } from '../connection/exec.ts';

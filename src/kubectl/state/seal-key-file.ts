@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { isSealKey, parseSealKeyFile, type SealKeyFile } from '../../api/seal-key-file.ts';
+import { isSealKey, parseSealKeyFile, type SealKeyFile } from '../../seal-keys/key-file.ts';
 import { Failure } from '../../base/failure.ts';
 import { isFileContent } from '../../base/named-file.ts';
 

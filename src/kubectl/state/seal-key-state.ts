@@ -14,7 +14,7 @@ import {
   type ClusterNames,
 } from '../../model/names.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
-import { markedKeys } from '../../model/volume-keys.ts';
+import { markedKeys } from '../../seal-keys/volume-keys.ts';
 import type { Access, Reader } from '../connection/access.ts';
 import { MEMBER_PODS } from './cluster-state.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';

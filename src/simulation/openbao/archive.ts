@@ -1,6 +1,6 @@
 import { gunzipSync } from 'node:zlib';
-import { field, stateEntry } from '../../snapshot/testing/entries.ts';
-import { pack, type PlainFile, sumsOf } from '../../snapshot/testing/generate.ts';
+import { field, stateEntry } from '../../archive/testing/entries.ts';
+import { pack, type PlainFile, sumsOf } from '../../archive/testing/generate.ts';
 import type { Replica } from './disk.ts';
 import { ROOT_KEY, rootKeyIn, type SealKey } from './seal.ts';
 import type { Entries } from './storage.ts';

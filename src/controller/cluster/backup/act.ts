@@ -1,7 +1,7 @@
 import { isRefusal } from '../../../kube/failure.ts';
 import { CronJob, Job, Pod } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
-import { jobFromCronJob } from '../../../model/backup/job-from-cron-job.ts';
+import { jobFromCronJob } from '../../../model/job-from-cron-job.ts';
 import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { createJob, endSidecars, permitPod, replaceJob } from '../write-jobs.ts';

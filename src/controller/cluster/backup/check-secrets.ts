@@ -2,7 +2,7 @@ import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { UnusableSecret } from '../../../api/cluster/status.ts';
 import { loginKeysIn, PROVIDER_KEYS } from '../../../api/credentials.ts';
 import { textIn } from '../../../kube/secret-value.ts';
-import { isLoginTried } from '../../../model/backup/login.ts';
+import { isLoginTried } from '../../../model/backup-login.ts';
 import type { ReadContext } from '../../model/context.ts';
 
 type Target = BackupSpec['target'];

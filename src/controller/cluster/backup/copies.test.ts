@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { randomUUID } from 'node:crypto';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { CronJob, Job, Pod, Secret } from '../../../kube/kinds.ts';
-import { targetUrl, TARGET } from '../../../model/backup/target.ts';
+import { targetUrl, TARGET } from '../../../health/target.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { backupSchema } from '../../../api/cluster/backup.ts';

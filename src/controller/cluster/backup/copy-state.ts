@@ -4,11 +4,11 @@ import type { Reason } from '../../../api/reasons.ts';
 import { isSameLocation } from '../../../api/target-location.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
 import type { Finding } from '../../../kube/conditions.ts';
-import { BACKUP_COPIED, isFailing, type CopyStatus } from '../../../model/backup/copies.ts';
-import { lateFrom } from '../../../model/backup/schedule.ts';
+import { BACKUP_COPIED, isFailing, type CopyStatus } from '../../../health/copies.ts';
+import { lateFrom } from '../../../health/schedule.ts';
 import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
-import { withStorageHint } from './conditions.ts';
+import { withStorageHint } from '../../../health/conditions.ts';
 import type { ObservedCopy } from './observe-copies.ts';
 import type { ObservedBackups } from './observe.ts';
 

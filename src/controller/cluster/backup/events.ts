@@ -1,8 +1,8 @@
 import { sentence } from '../../../base/failure.ts';
 import type { EventDetails } from '../../../kube/events.ts';
-import type { BackupStatus } from '../../../model/backup/history.ts';
-import type { Assessment } from '../../../model/backup/intact.ts';
-import { problemOf, type Outcome } from '../../../model/backup/job-outcome.ts';
+import type { BackupStatus } from '../../../health/history.ts';
+import type { Assessment } from '../../../health/intact.ts';
+import { problemOf, type Outcome } from '../../../health/job-outcome.ts';
 
 const action = 'Backup';
 

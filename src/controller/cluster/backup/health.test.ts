@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { CronJob, Job, KubeEvent, Pod, Secret } from '../../../kube/kinds.ts';
-import type { BackupStatus } from '../../../model/backup/history.ts';
-import { LIST_BACKUPS } from '../../../model/backup/losses.ts';
-import { targetUrl, TARGET } from '../../../model/backup/target.ts';
+import type { BackupStatus } from '../../../health/history.ts';
+import { LIST_BACKUPS } from '../../../health/losses.ts';
+import { targetUrl, TARGET } from '../../../health/target.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
-import { digestOf } from '../../../model/seal-keys.ts';
+import { digestOf } from '../../../seal-keys/keys.ts';
 import { PATHS } from '../../../model/server-pod.ts';
 import { contextOf } from '../../model/context.ts';
 import { labelsOf, type Component } from '../../../model/names.ts';

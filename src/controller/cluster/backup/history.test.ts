@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { CronJob, Job, Pod } from '../../../kube/kinds.ts';
-import type { BackupMade, BackupStatus } from '../../../model/backup/history.ts';
-import { jobFromCronJob } from '../../../model/backup/job-from-cron-job.ts';
+import type { BackupMade, BackupStatus } from '../../../health/history.ts';
+import { jobFromCronJob } from '../../../model/job-from-cron-job.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
-import { digestOf } from '../../../model/seal-keys.ts';
+import { digestOf } from '../../../seal-keys/keys.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { endJob } from '../../testing/end-job.ts';

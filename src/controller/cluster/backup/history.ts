@@ -9,17 +9,12 @@ import {
   withListedPredecessor,
   withoutSettled,
   type BackupStatus,
-} from '../../../model/backup/history.ts';
-import { assessLoss, type Sighting } from '../../../model/backup/intact.ts';
-import type { Outcome } from '../../../model/backup/job-outcome.ts';
-import {
-  afterListing,
-  foundNoBackup,
-  vanishedInListing,
-  vanishedInRun,
-} from '../../../model/backup/losses.ts';
-import { timesOf } from '../../../model/backup/schedule.ts';
-import { targetUrl } from '../../../model/backup/target.ts';
+} from '../../../health/history.ts';
+import { assessLoss, type Sighting } from '../../../health/intact.ts';
+import type { Outcome } from '../../../health/job-outcome.ts';
+import { afterListing, foundNoBackup, vanishedInListing, vanishedInRun } from '../../../health/losses.ts';
+import { timesOf } from '../../../health/schedule.ts';
+import { targetUrl } from '../../../health/target.ts';
 import { hasLimit, limitsOf } from '../../../history/retention-limits.ts';
 import { isOverlapped, outcomesOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';

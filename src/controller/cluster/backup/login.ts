@@ -1,10 +1,10 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
 import type { Finding } from '../../../kube/conditions.ts';
-import { authPathOf, commandsToFixLogin, withCommands } from '../../../model/backup/login.ts';
+import { authPathOf, commandsToFixLogin, withCommands } from '../../../model/backup-login.ts';
 import type { ReadContext } from '../../model/context.ts';
-import type { Cause } from '../../../model/backup/job-failure.ts';
-import type { Outcome } from '../../../model/backup/job-outcome.ts';
+import type { Cause } from '../../../health/job-failure.ts';
+import type { Outcome } from '../../../health/job-outcome.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
 
 /** Codes of failures at the server. */

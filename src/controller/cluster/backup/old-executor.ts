@@ -1,7 +1,7 @@
 import { hasRules, type RetentionSpec } from '../../../api/retention.ts';
 import type { Finding } from '../../../kube/conditions.ts';
-import type { BackupStatus } from '../../../model/backup/history.ts';
-import type { Outcome } from '../../../model/backup/job-outcome.ts';
+import type { BackupStatus } from '../../../health/history.ts';
+import type { Outcome } from '../../../health/job-outcome.ts';
 import { hasLimit, limitsOf } from '../../../history/retention-limits.ts';
 
 /** Whether an earlier executor is given no limit, and so keeps backups that should be deleted. */

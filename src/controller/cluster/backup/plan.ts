@@ -1,5 +1,5 @@
 import type { Finding } from '../../../kube/conditions.ts';
-import type { SealKeys } from '../../../model/seal-keys.ts';
+import type { SealKeys } from '../../../seal-keys/keys.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { appliesObjects, type Mode } from '../mode.ts';
 import { addCopies, planCopies } from './copies.ts';

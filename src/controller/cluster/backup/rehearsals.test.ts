@@ -2,10 +2,10 @@ import { expect, test } from '@jest/globals';
 import type { Condition } from '../../../api/condition.ts';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { CronJob, Job, Pod, Secret } from '../../../kube/kinds.ts';
-import type { RehearsalStatus } from '../../../model/backup/rehearsals.ts';
+import type { RehearsalStatus } from '../../../health/rehearsals.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf } from '../../../model/names.ts';
-import { digestOf } from '../../../model/seal-keys.ts';
+import { digestOf } from '../../../seal-keys/keys.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 

@@ -1,11 +1,11 @@
 import { sentence } from '../../../base/failure.ts';
 import type { EventDetails } from '../../../kube/events.ts';
-import { hasBackup, uncountedOutcomes, type BackupStatus } from '../../../model/backup/history.ts';
-import type { Outcome } from '../../../model/backup/job-outcome.ts';
-import { afterFindings } from '../../../model/backup/losses.ts';
-import { afterRehearsal, summaryOf, type RehearsalStatus } from '../../../model/backup/rehearsals.ts';
-import { timesOf } from '../../../model/backup/schedule.ts';
-import { digestOf, type SealKeys } from '../../../model/seal-keys.ts';
+import { hasBackup, uncountedOutcomes, type BackupStatus } from '../../../health/history.ts';
+import type { Outcome } from '../../../health/job-outcome.ts';
+import { afterFindings } from '../../../health/losses.ts';
+import { afterRehearsal, summaryOf, type RehearsalStatus } from '../../../health/rehearsals.ts';
+import { timesOf } from '../../../health/schedule.ts';
+import { digestOf, type SealKeys } from '../../../seal-keys/keys.ts';
 import { isActive, isOverlapped, isRunning, outcomesOf, waitsForRoom } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { Mode } from '../mode.ts';

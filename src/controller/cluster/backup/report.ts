@@ -1,11 +1,11 @@
 import { backupSummary } from '../../../api/backup-state.ts';
 import type { Finding } from '../../../kube/conditions.ts';
-import { isFailing } from '../../../model/backup/copies.ts';
-import { ACCEPTED, type BackupStatus } from '../../../model/backup/history.ts';
-import { isLoginTried, LOGIN_REASONS } from '../../../model/backup/login.ts';
-import { intactFinding } from '../../../model/backup/intact.ts';
-import { restorableFinding } from '../../../model/backup/rehearsals.ts';
-import type { SealKeys } from '../../../model/seal-keys.ts';
+import { isFailing } from '../../../health/copies.ts';
+import { ACCEPTED, type BackupStatus } from '../../../health/history.ts';
+import { isLoginTried, LOGIN_REASONS } from '../../../model/backup-login.ts';
+import { intactFinding } from '../../../health/intact.ts';
+import { restorableFinding } from '../../../health/rehearsals.ts';
+import type { SealKeys } from '../../../seal-keys/keys.ts';
 import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
 import { isActive } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -15,7 +15,7 @@ import {
   readyFinding,
   retentionFinding,
   unwantedFindings,
-} from './conditions.ts';
+} from '../../../health/conditions.ts';
 import { copiedFindings } from './copy-state.ts';
 import type { History } from './history.ts';
 import { untilListingAfterStart } from './inventory.ts';

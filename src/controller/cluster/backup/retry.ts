@@ -1,4 +1,4 @@
-import type { BackupStatus } from '../../../model/backup/history.ts';
+import type { BackupStatus } from '../../../health/history.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { ObservedBackups } from './observe.ts';
 import type { Step } from './steps.ts';

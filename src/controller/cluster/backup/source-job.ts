@@ -2,7 +2,7 @@ import { backupSchema, type BackupSpec } from '../../../api/cluster/backup.ts';
 import type { CopySpec } from '../../../api/cluster/copies.ts';
 import type { RestoreSource } from '../../../api/restore-source.ts';
 import { Failure } from '../../../base/failure.ts';
-import { findCopy, keyInCopy } from '../../../model/backup/copies.ts';
+import { findCopy, keyInCopy } from '../../../health/copies.ts';
 import type { ExecutorInput } from '../../manifests/executor-pod.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { executorInput } from './objects.ts';

@@ -1,6 +1,6 @@
 import { CronJob } from '../../../kube/kinds.ts';
-import { finalConditionOf } from '../../../model/backup/job-outcome.ts';
-import { digestOf } from '../../../model/seal-keys.ts';
+import { finalConditionOf } from '../../../health/job-outcome.ts';
+import { digestOf } from '../../../seal-keys/keys.ts';
 import { isCounted, isStuck, type Run } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { hasSameDigest } from '../../model/job-digest.ts';

@@ -1,6 +1,6 @@
 import type { Job, Pod } from '../../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../../kube/object.ts';
-import { isLeftToSidecars, lossOf } from '../../../model/backup/job-failure.ts';
+import { isLeftToSidecars, lossOf } from '../../../health/job-failure.ts';
 import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
 import type { Run } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';

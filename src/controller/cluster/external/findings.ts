@@ -1,6 +1,6 @@
 import type { Condition } from '../../../api/condition.ts';
 import { isTrue, type Finding } from '../../../kube/conditions.ts';
-import { failedRuns } from '../../../model/backup/history.ts';
+import { failedRuns } from '../../../health/history.ts';
 import type { ServerState } from '../../../openbao/state.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';

@@ -3,7 +3,7 @@ import type { Condition } from '../../../api/condition.ts';
 import { CronJob, Job, Secret } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import type { CannedResponse } from '../../../openbao/testing/replay-server.ts';
-import { partsOf } from '../../../model/backup/testing/parts.ts';
+import { partsOf } from '../../../model/testing/parts.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 

@@ -6,7 +6,7 @@ import type { Stored } from '../../../kube/object.ts';
 import type { Member } from '../../../model/members.ts';
 import { isPartOf, memberNames, memberSets } from '../../../model/names.ts';
 import { hasEnded, initRestoreName, isInitRestore, OpenBaoRestores } from '../../../model/restores.ts';
-import { digestOf, type SealKeys } from '../../../model/seal-keys.ts';
+import { digestOf, type SealKeys } from '../../../seal-keys/keys.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { OpenBao } from '../../model/openbao.ts';
 import { readSealKeys } from '../../model/secrets.ts';

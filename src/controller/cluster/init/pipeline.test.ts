@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
-import { dataOfKeys, RETIRED_PREFIX } from '../../../api/seal-key-file.ts';
+import { dataOfKeys, RETIRED_PREFIX } from '../../../seal-keys/key-file.ts';
 import { merge } from '../../../api/testing/examples.ts';
 import { ConfigMap, Job, PersistentVolumeClaim, Secret, StatefulSet } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { OpenBaoRestores } from '../../../model/restores.ts';
-import { digestOf, LOADED } from '../../../model/seal-keys.ts';
+import { digestOf, LOADED } from '../../../seal-keys/keys.ts';
 import { SET_UP } from '../../model/volumes.ts';
 import { reconcileRestore } from '../../restore/reconcile.ts';
 import { afterEachWrite, OperatorFixture } from '../../testing/operator-fixture.ts';

@@ -2,7 +2,7 @@ import type { ReportedResult } from '../../../api/report.ts';
 import type { RestoreSource } from '../../../api/restore-source.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { KubeManifest } from '../../../kube/object.ts';
-import { problemOf } from '../../../model/backup/job-outcome.ts';
+import { problemOf } from '../../../health/job-outcome.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { executorJob } from '../../manifests/executor-pod.ts';
 import { storageBlocked } from '../../manifests/network-policies.ts';

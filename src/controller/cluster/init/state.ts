@@ -3,10 +3,10 @@ import type { Condition } from '../../../api/condition.ts';
 import type { RestoreSource } from '../../../api/restore-source.ts';
 import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
-import { targetUrl } from '../../../model/backup/target.ts';
+import { targetUrl } from '../../../health/target.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { sourceInput, type NamedSource } from '../backup/source-job.ts';
-import { hasData } from '../seal-key.ts';
+import { hasData } from '../seal-key/secret.ts';
 import { claimOf } from '../../model/volumes.ts';
 
 /** The condition of `spec.initFrom`. */

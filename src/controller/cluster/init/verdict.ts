@@ -3,17 +3,17 @@ import { sentence, withoutStop } from '../../../base/failure.ts';
 import { shellWord } from '../../../base/shell.ts';
 import type { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
-import { problemOf } from '../../../model/backup/job-outcome.ts';
+import { problemOf } from '../../../health/job-outcome.ts';
 import { versionOf } from '../../../model/image-version.ts';
-import { LOADED, type SealKeys } from '../../../model/seal-keys.ts';
-import { describeDoubt, doubtIn, isLostLater } from '../../../model/backup/doubts.ts';
+import { LOADED, type SealKeys } from '../../../seal-keys/keys.ts';
+import { describeDoubt, doubtIn, isLostLater } from '../../../health/doubts.ts';
 import { backupName } from '../../../history/acceptance.ts';
-import { describeMisfit } from '../../../snapshot/describe-fit.ts';
-import { fitOf } from '../../../snapshot/fit.ts';
+import { describeMisfit } from '../../../archive/describe-fit.ts';
+import { fitOf } from '../../../archive/fit.ts';
 import { storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
-import { withStorageHint } from '../backup/conditions.ts';
+import { withStorageHint } from '../../../health/conditions.ts';
 import {
   confirmsShutdown,
   failureCode,

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { StatefulSet } from '../../../kube/kinds.ts';
 import { imageIn } from '../../../model/server-pod.ts';
-import { RotatingCluster } from '../rotation/testing/rotating-cluster.ts';
+import { RotatingCluster } from '../seal-key/testing/rotating-cluster.ts';
 
 const imageOf = (kube: RotatingCluster) => imageIn(kube.get(StatefulSet, 'bao'));
 

@@ -11,7 +11,7 @@ import {
   versionOf,
 } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
-import { delaysUpgrades } from '../../../model/seal-key-rotation.ts';
+import { delaysUpgrades } from '../../../seal-keys/rotation.ts';
 import { imageIn } from '../../../model/server-pod.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { foreignVolume, newerWriter } from '../../model/volumes.ts';

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { Settings } from '../../../api/settings.ts';
 import { recordings, replay } from '../../../openbao/testing/recordings.ts';
-import { objectKey, type BackupKind } from '../../../snapshot/keys.ts';
-import type { BackupManifest } from '../../../snapshot/manifest.ts';
-import { aManifest } from '../../../snapshot/testing/manifest.ts';
+import { objectKey, type BackupKind } from '../../../archive/keys.ts';
+import type { BackupManifest } from '../../../archive/manifest.ts';
+import { aManifest } from '../../../archive/testing/manifest.ts';
 import { checkCommand } from './check.ts';
 import type { CommandResult } from '../command.ts';
 

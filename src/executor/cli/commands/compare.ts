@@ -1,6 +1,6 @@
 import { describeCompared } from '../../../recovery/describe-compared.ts';
 import { Failure } from '../../../base/failure.ts';
-import type { BackupFacts } from '../../../snapshot/facts.ts';
+import type { BackupFacts } from '../../../archive/facts.ts';
 import { SANDBOX_SETTINGS } from '../../config/sandbox.ts';
 import { compareContents, contentsOf, type Contents } from '../../inspect/compare.ts';
 import { sandboxOpener, type SettingsFor } from '../../operations/open-backup.ts';

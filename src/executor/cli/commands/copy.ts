@@ -5,7 +5,7 @@ import { formatBytes } from '../../../base/units.ts';
 import { destinationOf } from '../../config/destination.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
-import { copyBackups, type CopyResult } from '../../operations/copy.ts';
+import { copyBackups, type CopyResult } from '../../operations/copy/copy.ts';
 import { latestBackup } from '../../../history/latest.ts';
 import { isDamage, withoutKey } from '../../repository/object-faults.ts';
 import { garbageCollector, limitYoungGeneration } from '../collect-garbage.ts';

@@ -3,7 +3,7 @@ import { Failure } from '../../../base/failure.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { missingPinFailure } from '../../maintenance/missing-pins.ts';
-import { prune } from '../../operations/prune.ts';
+import { prune } from '../../operations/prune/prune.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { explainHold } from '../explain-hold.ts';
 

@@ -1,4 +1,4 @@
-import { toleratedWarning } from '../../../snapshot/archive.ts';
+import { toleratedWarning } from '../../../archive/archive.ts';
 import process from 'node:process';
 import type { Settings } from '../../../api/settings.ts';
 import { Failure } from '../../../base/failure.ts';
@@ -7,13 +7,13 @@ import { shellWord } from '../../../base/shell.ts';
 import { parseDuration } from '../../../base/units.ts';
 import { DEFAULT_SNAPSHOT_LIMITS } from '../../../openbao/snapshot.ts';
 import type { RestoredCluster } from '../../../openbao/wait-until-restored.ts';
-import { parseObjectKey } from '../../../snapshot/keys.ts';
+import { parseObjectKey } from '../../../archive/keys.ts';
 import { openRepository } from '../../config/repository.ts';
 import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
 import { missingSetting } from '../../config/settings.ts';
 import { readBackupSide } from '../../inspect/snapshot-facts.ts';
-import { makeBackup } from '../../operations/backup.ts';
+import { makeBackup } from '../../operations/backup/backup.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { factsOf, hasStore, type BackupSource } from '../backup-source.ts';
@@ -26,12 +26,12 @@ import {
   type CommandResult,
 } from '../command.ts';
 import { flagWords } from '../flag-words.ts';
-import { restoreAndRecord, type Tracking } from '../../operations/track-restore.ts';
+import { restoreAndRecord, type Tracking } from '../../operations/restore/track.ts';
 import { refuseLatest } from '../refuse-latest.ts';
 import { obtainConsent } from '../restore-consent.ts';
-import { cloneWarning, describePlan, type RestorePlan } from '../../operations/restore-plan.ts';
-import { planRestore, requirePermission, type RestoreInput } from '../../operations/restore.ts';
-import { rootKeyWarning, rootSealKeyOf } from '../../operations/root-key.ts';
+import { cloneWarning, describePlan, type RestorePlan } from '../../operations/restore/plan.ts';
+import { planRestore, requirePermission, type RestoreInput } from '../../operations/restore/restore.ts';
+import { rootKeyWarning, rootSealKeyOf } from '../../operations/check/root-key.ts';
 import { withBackup } from '../with-backup.ts';
 
 const DEFAULT_WAIT = '5m';

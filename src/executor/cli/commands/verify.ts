@@ -1,6 +1,6 @@
-import { toleratedWarning } from '../../../snapshot/archive.ts';
+import { toleratedWarning } from '../../../archive/archive.ts';
 import { formatBytes } from '../../../base/units.ts';
-import { requireDescribed } from '../../../snapshot/manifest.ts';
+import { requireDescribed } from '../../../archive/manifest.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { factsOf } from '../backup-source.ts';
 import {
@@ -11,8 +11,8 @@ import {
   type CommandResult,
 } from '../command.ts';
 import { readBackupSide } from '../../inspect/snapshot-facts.ts';
-import { rootKeyWarning, rootSealKeyOf } from '../../operations/root-key.ts';
-import { verifyStored } from '../../operations/verify-stored.ts';
+import { rootKeyWarning, rootSealKeyOf } from '../../operations/check/root-key.ts';
+import { verifyStored } from '../../operations/verify/stored.ts';
 import { reportingUnused } from '../unused-location.ts';
 import { verifyEvery } from '../verify-every.ts';
 import { withBackup } from '../with-backup.ts';

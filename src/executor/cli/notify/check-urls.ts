@@ -1,6 +1,6 @@
 import { NOTIFY_VARIABLES, type NotifyingCommand } from '../../../api/notify.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
-import { findingOf, runCheck, type Finding } from '../../operations/finding.ts';
+import { findingOf, runCheck, type Finding } from '../../operations/check/finding.ts';
 import { testFailure, type NotifiedRun } from './message.ts';
 import { deliver, urlFailure, urlsOf } from './notify.ts';
 

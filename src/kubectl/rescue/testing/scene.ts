@@ -4,8 +4,8 @@ import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../kube/k
 import type { Kind, KubeObject, Stored } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf, memberNames, volumeOf } from '../../../model/names.ts';
-import { digestOf } from '../../../model/seal-keys.ts';
-import { SEALED_BY } from '../../../model/volume-keys.ts';
+import { digestOf } from '../../../seal-keys/keys.ts';
+import { SEALED_BY } from '../../../seal-keys/volume-keys.ts';
 import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
 import { Refusal } from '../../../simulation/kubernetes/objects.ts';
 import type { RescueFlags, RescuePlan } from '../plan.ts';

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { Failure } from '../../../base/failure.ts';
 import { OpenBaoNode } from '../../../openbao/node.ts';
 import type { Sandbox, SandboxInput } from '../../../sandbox/sandbox.ts';
-import { verifyStream } from '../../../snapshot/verify-stream.ts';
+import { verifyStream } from '../../../archive/verify-stream.ts';
 import { host } from './host.ts';
 
 /** Takes the place of the sandbox, which is a real process under a filter. The backup is verified as it is there. */

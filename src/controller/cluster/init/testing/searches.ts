@@ -1,7 +1,7 @@
 import { merge } from '../../../../api/testing/examples.ts';
 import { Job, Pod } from '../../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../../model/clusters.ts';
-import { digestOf } from '../../../../model/seal-keys.ts';
+import { digestOf } from '../../../../seal-keys/keys.ts';
 import { endJob } from '../../../testing/end-job.ts';
 import { OperatorFixture } from '../../../testing/operator-fixture.ts';
 

@@ -1,0 +1,142 @@
+/**
+ * The step from a requested rotation to the new key. The Secret of the seal key may be immutable, so that it has to be deleted and
+ * created again. Meanwhile the request has all keys.
+ */
+import { Secret } from '../../../kube/kinds.ts';
+import type { Stored } from '../../../kube/object.ts';
+import { labelsOf } from '../../../model/names.ts';
+import { restoresOf } from '../../../model/restores.ts';
+import { manualKeyField, nextKeyName } from '../../../seal-keys/rotation.ts';
+import {
+  keyIdIn,
+  keyIn,
+  keysLostBy,
+  previousKeyId,
+  retiredKeysIn,
+  rotationIn,
+} from '../../../seal-keys/keys.ts';
+import { UNSEAL_KEY_FILE } from '../../../model/server-pod.ts';
+import { isActive, runsOf } from '../../model/backup-runs.ts';
+import type { ClusterContext, ReadContext } from '../../model/context.ts';
+import { adoptSecret } from '../kept-secrets.ts';
+import { lostKeyFailure, readConfiguredKeys } from './secret.ts';
+import { whyUnsteady, type Situation } from './situation.ts';
+import { writeRotation } from './state.ts';
+
+/** The Secret that requests a rotation, if there is one. */
+export function readRequest(ctx: ClusterContext): Promise<Stored<Secret> | undefined> {
+  return adoptSecret(ctx, { namespace: ctx.names.namespace, name: nextKeyName(ctx.names) });
+}
+
+/** Why the new key cannot become the current one now. */
+export async function whyNotHandedOver(
+  ctx: ReadContext,
+  situation: Situation,
+  [secret, request]: readonly [Stored<Secret>, Stored<Secret>],
+): Promise<string | undefined> {
+  const flaw = flawOf(secret, request);
+  if (flaw !== undefined)
+    return `Secret ${request.metadata.name} ${flaw}. Delete it, and start the rotation again`;
+  const field = manualKeyField(ctx.spec);
+  if (field !== undefined) return `waiting for ${field} to be removed: it may configure other keys`;
+  const [restore] = restoresOf(ctx.operator, ctx.names);
+  if (restore !== undefined) return `waiting for OpenBaoRestore ${restore.metadata.name} to end`;
+  if (situation.isUpgradeDue) return 'waiting for the upgrade to end';
+  const rehearsal = runsOf(ctx, 'rehearsal').find(isActive);
+  if (rehearsal !== undefined) return `waiting for Job ${rehearsal.job.metadata.name} to end`;
+  const isKnown = situation.secrets.dataKeyIds?.join() === keyIdIn(secret);
+  return (
+    (await whyUnsteady(ctx, situation)) ??
+    (isKnown ? undefined : 'waiting for the data to need only the current key')
+  );
+}
+
+function flawOf(secret: Stored<Secret>, request: Stored<Secret>): string | undefined {
+  if (keyIn(request)?.length !== 32) return `has no ${UNSEAL_KEY_FILE} of 32 bytes`;
+  const lost = keysLostBy(secret, request);
+  return lost.length > 0 ? `lacks the key ${lost.join(' and ')}` : undefined;
+}
+
+/**
+ * Gives the Secret of the seal key the data of the request, and makes it immutable. Otherwise applying an earlier file would overwrite the
+ * new key, in the running members too.
+ */
+export async function handOver(
+  ctx: ClusterContext,
+  secret: Stored<Secret>,
+  request: Stored<Secret>,
+): Promise<void> {
+  const { operator, secrets, signal } = ctx;
+  const { metadata } = secret;
+  if (secret.immutable === true) {
+    await operator.client.delete(Secret, metadata, { uid: metadata.uid }, signal);
+    const created = await finishHandOver(ctx);
+    // The request of a running rotation puts back an earlier key that was removed meanwhile.
+    const rotation = keyIdIn(created) === keyIdIn(secret) ? rotationIn(ctx.spec, secret) : undefined;
+    if (rotation !== undefined) await writeRotation(ctx, created, rotation);
+    return;
+  }
+  const { resourceVersion } = metadata;
+  const patch = { metadata: { resourceVersion }, immutable: true, data: request.data };
+  secrets.learn(await operator.client.patch(Secret, metadata, patch, signal));
+}
+
+/**
+ * Creates the missing Secret of the seal key from the request.
+ * @throws {Failure} `config` if there is none
+ */
+export async function finishHandOver(ctx: ClusterContext): Promise<Stored<Secret>> {
+  const { operator, names, secrets, signal } = ctx;
+  const request = await readRequest(ctx);
+  if (request === undefined || keyIn(request) === undefined) throw lostKeyFailure(ctx);
+  const metadata = { namespace: names.namespace, name: names.unsealKey, labels: request.metadata.labels };
+  // Otherwise applying an earlier file would overwrite the key, in the running members too.
+  const secret = { metadata, immutable: true, data: request.data };
+  return secrets.learn(await operator.client.create(Secret, secret, signal));
+}
+
+/**
+ * The name of the request, if it has both keys of the rotation. Members mount that one, also after other keys were added to the Secret:
+ * a kubelet keeps serving a replaced immutable Secret until no pod on its node uses the name.
+ */
+export async function handedOverSecret(
+  ctx: ClusterContext,
+  secret: Stored<Secret>,
+): Promise<string | undefined> {
+  const request = (await readRequest(ctx)) ?? (await copyForMembers(ctx, secret));
+  if (request === undefined || keyIdIn(request) !== keyIdIn(secret)) return undefined;
+  return retiredKeysIn(request).has(previousKeyId(ctx.spec, secret) ?? '')
+    ? request.metadata.name
+    : undefined;
+}
+
+/**
+ * Creates a request with the keys of the Secret: for a rotation that began without one, or whose request was deleted too late to cancel it.
+ * Members that already have both keys from the Secret are left alone.
+ */
+async function copyForMembers(
+  ctx: ClusterContext,
+  secret: Stored<Secret>,
+): Promise<Stored<Secret> | undefined> {
+  const { operator, names, secrets, sets, spec, signal } = ctx;
+  const name = nextKeyName(names);
+  const volumes = sets.active?.spec?.template.spec?.volumes ?? [];
+  const isMounted = volumes.some((volume) => volume.secret?.secretName === name);
+  const wanted = [keyIdIn(secret), previousKeyId(spec, secret)];
+  if (!isMounted && (await readConfiguredKeys(ctx)).join() === wanted.join()) return undefined;
+  const metadata = { namespace: names.namespace, name, labels: labelsOf(names.cluster, 'server') };
+  return secrets.learn(await operator.client.create(Secret, { metadata, data: secret.data }, signal));
+}
+
+/** Deletes a request whose keys are all in the Secret, once no member mounts it. */
+export async function deleteRequest(
+  ctx: ClusterContext,
+  situation: Situation,
+  request: Stored<Secret>,
+): Promise<void> {
+  const { operator, names, secrets, signal } = ctx;
+  if ((await whyUnsteady(ctx, situation)) !== undefined) return;
+  const secret = await secrets.reload(names.unsealKey);
+  if (secret === undefined || keysLostBy(request, secret).length > 0) return;
+  await operator.client.delete(Secret, request.metadata, { uid: request.metadata.uid }, signal);
+}

@@ -1,0 +1,188 @@
+import { asFailure, Failure, type FailureCode } from '../../../base/failure.ts';
+import { shellWord } from '../../../base/shell.ts';
+import { retry } from '../../../base/time.ts';
+import { findLeader } from '../../../openbao/leader.ts';
+import { withLogin, type Credentials } from '../../../openbao/login.ts';
+import type { ClusterAccess, OpenBaoNode } from '../../../openbao/node.ts';
+import type { SnapshotLimits } from '../../../openbao/snapshot.ts';
+import {
+  openSnapshot,
+  type SnapshotRequest,
+  type SourcedSnapshot,
+} from '../../../openbao/snapshot-source.ts';
+import { hasStandbyReads } from '../../../openbao/standby-reads.ts';
+import { findSurvivor, openSurvivorSnapshot } from '../../../openbao/survivor.ts';
+import { objectKey, type BackupKind } from '../../../archive/keys.ts';
+import { describeArchive, type BackupManifest } from '../../../archive/manifest.ts';
+import type { StoredObject } from '../../../stores/store.ts';
+import { UploadLost } from '../../../stores/failures.ts';
+import { uploadSnapshot } from './upload-snapshot.ts';
+import type { Repository } from '../../repository/repository.ts';
+
+/** What a backup works with. */
+export interface BackupInput {
+  readonly cluster: ClusterAccess;
+  /** Read for every attempt: a projected token is replaced while the pod runs. */
+  readonly credentials: () => Credentials;
+  /** Their budget is for all attempts together. */
+  readonly limits: SnapshotLimits;
+  readonly repository: Repository;
+  readonly kind: BackupKind;
+  /** Whether a standby may give the snapshot if no leader responds. A schedule must fail then: it would store the same data for ever. */
+  readonly maySaveSurvivor?: boolean;
+  /** For the manifest. */
+  readonly origin: string | undefined;
+  /** Version of this program, for the manifest. */
+  readonly version: string;
+  readonly now: () => Date;
+  /** Called with a line for people about each attempt that failed and is not the last. */
+  readonly log: (line: string) => void;
+  /** Called with the number of bytes read so far; starts again from 0 with a new attempt. */
+  readonly progress: (bytes: number) => void;
+  readonly signal: AbortSignal;
+}
+
+/** A backup that exists: its object is verified and its manifest written. */
+export interface BackupResult {
+  readonly manifest: BackupManifest;
+  readonly stored: StoredObject;
+  /** Why a later run may fail. */
+  readonly warning?: string | undefined;
+  /** Set if no leader has confirmed that it has the latest data. */
+  readonly withoutLeader?: true;
+}
+
+/** Attempts of one run. */
+const ATTEMPTS = 3;
+
+/** Transient failures: an election, a restarted server, an unreachable seal. */
+const TRANSIENT: ReadonlySet<FailureCode> = new Set([
+  'server-unreachable',
+  'server-sealed',
+  'no-leader',
+  'server-failed',
+  'snapshot-unproven',
+]);
+
+/**
+ * Makes one backup: takes a snapshot from a standby or from the active server, verifies and stores it, and writes its manifest.
+ * @throws {Failure} one of any code; then no new backup exists
+ */
+export function makeBackup(input: BackupInput): Promise<BackupResult> {
+  const end = performance.now() + input.limits.budget;
+  // After any failure with a standby, read from the leader. A lost upload is not the standby's fault.
+  let standbys = true;
+  const nextAttempt = (): Attempt => ({
+    ...input,
+    standbys,
+    limits: { ...input.limits, budget: Math.max(0, end - performance.now()) },
+  });
+  return retry(() => tryBackup(nextAttempt()), {
+    attempts: ATTEMPTS,
+    // A server that restarts needs some 15 s.
+    firstDelay: 5_000,
+    shouldRetry: (error) => {
+      const isUploadLost = error instanceof UploadLost;
+      const isTransient = isUploadLost || (error instanceof Failure && TRANSIENT.has(error.code));
+      if (isTransient) input.log(error.message);
+      standbys &&= isUploadLost;
+      return isTransient;
+    },
+    signal: input.signal,
+  }).catch((error: unknown) => saveSurvivor(nextAttempt(), error));
+}
+
+/** After a lost quorum, this gets the last data off the machine before any repair. */
+async function saveSurvivor(input: Attempt, error: unknown): Promise<BackupResult> {
+  const { code, message, hint = '' } = asFailure(error);
+  const survivor = code === 'no-leader' ? await findSurvivor(input.cluster, input.signal) : undefined;
+  if (survivor === undefined) throw error;
+  const { node, state } = survivor;
+  try {
+    const login = input.credentials();
+    if (input.maySaveSurvivor !== true || login.kind !== 'token') throw error;
+    const made = await storeBackup(input, node, ({ lastDelivery }, stop) =>
+      openSurvivorSnapshot(node, login.token, { ...input.limits, lastDelivery }, stop),
+    );
+    const warning = `no leader responds, so this is the data of the standby ${node.address}: it may lack the last writes. Nothing is deleted`;
+    return { ...made, warning, withoutLeader: true };
+  } catch (other) {
+    input.signal.throwIfAborted();
+    if (!hasStandbyReads(state)) throw error;
+    if (other !== error) input.log(`warning: the standby gave no backup: ${asFailure(other).message}`);
+    const save = `bao operator raft snapshot save -address=${shellWord(node.address)} survivor.snap`;
+    throw new Failure(code, message, {
+      cause: error,
+      hint: `${hint} If the quorum is lost, first save what the standby has, with a token from before: ${save}`.trim(),
+    });
+  } finally {
+    node.close();
+  }
+}
+
+/** One attempt of a run. */
+interface Attempt extends BackupInput {
+  /** Whether the snapshot may come from a standby. */
+  readonly standbys: boolean;
+}
+
+async function tryBackup(input: Attempt): Promise<BackupResult> {
+  const leader = await findLeader(input.cluster, { signal: input.signal, mustBeOnly: true });
+  try {
+    const { result, warning } = await withLogin(leader, input.credentials(), input.signal, (token) =>
+      storeBackup(input, leader, (known, stop) => openSnapshot({ ...input, ...known, leader, token }, stop)),
+    );
+    if (warning !== undefined) input.log(`warning: ${warning}`);
+    return { ...result, warning };
+  } finally {
+    leader.close();
+  }
+}
+
+/** Begins to read a snapshot of the cluster that a server has named. */
+type OpenSnapshot = (
+  known: Pick<SnapshotRequest, 'clusterId' | 'sealType' | 'lastDelivery'>,
+  signal: AbortSignal,
+) => Promise<SourcedSnapshot>;
+
+async function storeBackup(
+  input: Attempt,
+  server: OpenBaoNode,
+  openFrom: OpenSnapshot,
+): Promise<BackupResult> {
+  const { repository, kind, origin, progress, signal } = input;
+  // One after the other: a second connection costs more than a round trip.
+  const health = await server.health(signal);
+  const seal = await server.sealStatus(signal);
+  const { clusterId } = health;
+  if (clusterId === undefined) throw new Failure('server-sealed', `${server.address}: reports no cluster id`);
+  const started = input.now();
+  const key = objectKey({ ...repository.location, time: started, kind, clusterId });
+  const lastDelivery = (): number => repository.lastDelivery;
+  const open = (stop: AbortSignal) => openFrom({ clusterId, sealType: seal.type, lastDelivery }, stop);
+  const { archive, stored, leaderBlockedMs, source } = await uploadSnapshot({
+    open,
+    store: repository,
+    key,
+    progress,
+    signal,
+  });
+  const manifest: BackupManifest = {
+    version: 1,
+    key,
+    kind,
+    ...describeArchive(archive, seal.type),
+    cluster: { id: clusterId, name: health.clusterName ?? '' },
+    ...(origin === undefined ? {} : { origin }),
+    openbao: { version: health.version },
+    product: health.product,
+    started,
+    finished: input.now(),
+    leaderSeconds: leaderBlockedMs / 1_000,
+    source,
+    executor: input.version,
+    provenBy: stored.provenBy,
+  };
+  await repository.writeManifest(manifest);
+  return { manifest, stored };
+}

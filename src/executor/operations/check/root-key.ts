@@ -1,0 +1,32 @@
+import { Failure } from '../../../base/failure.ts';
+import type { BackupManifest } from '../../../archive/manifest.ts';
+
+interface SealKeys {
+  readonly sealKeyId?: string | undefined;
+  readonly rootKeyId?: string | undefined;
+}
+
+/** The seal key that encrypts the root key of a snapshot, if it is not the one that signed the checksums. */
+export function rootSealKeyOf({ sealKeyId, rootKeyId }: SealKeys): string | undefined {
+  return rootKeyId === sealKeyId ? undefined : rootKeyId;
+}
+
+/** The warning for such a snapshot. OpenBao checks only the key of the checksums, and cannot be asked which keys it has. */
+export function rootKeyWarning(archive: SealKeys): string | undefined {
+  const id = rootSealKeyOf(archive);
+  if (id === undefined) return undefined;
+  return (
+    `the root key of this backup is encrypted with seal key ${JSON.stringify(id)}, its checksums with ` +
+    `${JSON.stringify(archive.sealKeyId ?? '')}. Every server needs both (static seal: previous_key; transit: min_decryption_version). ` +
+    'Without the first, OpenBao accepts the backup and stays sealed at its next start.'
+  );
+}
+
+/** The same warning for the latest backup, with what ends it for the next ones. */
+export function rootKeyFailure({ seal }: Pick<BackupManifest, 'seal'>): Failure | undefined {
+  const warning = rootKeyWarning({ sealKeyId: seal.keyId, rootKeyId: seal.rootKeyId });
+  if (warning === undefined) return undefined;
+  return new Failure('config', warning, {
+    hint: 'A restart of the active server encrypts the root key with the current key. Keep the earlier one until the backups from before that are gone.',
+  });
+}

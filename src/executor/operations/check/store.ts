@@ -1,0 +1,148 @@
+import type { ReportedResult, ReportedVerdict } from '../../../api/report.ts';
+import { messageOf } from '../../../base/failure.ts';
+import { ObjectProtected } from '../../../stores/failures.ts';
+import { pinFailure } from '../../maintenance/missing-pins.ts';
+import { previewPlan } from '../../maintenance/plan.ts';
+import { newestOf, summarizeBackups, verdictOn } from '../../repository/inventory.ts';
+import { PERMISSIONS, type Permission } from '../../repository/permissions.ts';
+import type { RetentionPolicy } from '../../../history/retention.ts';
+import { hasLimit } from '../../../history/retention-limits.ts';
+import { judge, type LatestQuery } from '../../../history/verdict.ts';
+import type { Repository } from '../../repository/repository.ts';
+import { latestFindings, wouldDeleteOf } from './backups.ts';
+import { findingOf, runCheck, type Finding } from './finding.ts';
+
+/** The findings about the store, and its backups. */
+export interface StoreCheck extends Pick<
+  ReportedResult,
+  'inventory' | 'recent' | 'latest' | 'protection' | 'wouldDelete'
+> {
+  readonly findings: readonly Finding[];
+  readonly verdict?: ReportedVerdict | undefined;
+  /** Why a restore of `latest` is refused, besides a predecessor. */
+  readonly doubts?: readonly string[];
+}
+
+/** The cluster that a check is for. */
+export interface CheckedCluster extends LatestQuery {
+  readonly policy: RetentionPolicy;
+  /** The addresses of its servers. */
+  readonly addresses?: readonly string[] | undefined;
+}
+
+/** What happens without each permission. */
+const CONSEQUENCES: Readonly<Record<Permission, string>> = {
+  write: 'there are no backups',
+  abort: 'parts of broken uploads stay until a lifecycle rule removes them',
+  read: 'no restore, no verify, and no retention',
+  list: 'no list, no retention, and no inventory in the status',
+  delete: 'retention fails: remove its limits, and run prune elsewhere',
+};
+
+/** Tests each permission on the store, and summarizes the backups in it. */
+export async function checkStore(
+  open: () => Promise<Repository>,
+  viewer: CheckedCluster,
+  signal: AbortSignal,
+): Promise<StoreCheck> {
+  let opened: Repository | undefined;
+  const settings = await runCheck({ side: 'store', check: 'settings', optional: false }, async () => {
+    opened = await open();
+    return opened.url;
+  });
+  if (opened === undefined) return { findings: [settings] };
+  await using repository = opened;
+  const tested = await checkPermissions(repository, signal);
+  const passed = new Set(tested.filter(({ ok }) => ok).map(({ check }) => check));
+  // A key without delete is recommended, as long as another program can read and prune what it writes.
+  const mayLackDelete = !hasLimit(viewer.policy) && passed.has('read') && passed.has('list');
+  const protection = passed.has('write') && {
+    protection: withLock(await readProtection(repository, signal), tested),
+  };
+  const { findings = [], ...summary } = passed.has('list') ? await summarize(repository, viewer, signal) : {};
+  const permissions = tested
+    .map(acceptLock)
+    .map((each) => (mayLackDelete ? acceptMissingDelete(each) : each));
+  return { findings: [...permissions, ...findings], ...protection, ...summary };
+}
+
+/** Retention deletes a backup once its lock has ended, so a lock is no missing permission. */
+function acceptLock(finding: Finding): Finding {
+  const { side, check, optional, failure } = finding;
+  if (check !== 'delete' || !(failure instanceof ObjectProtected)) return finding;
+  const description =
+    "not determined: the bucket's lock protects the test object. This key may be able to delete what is no longer locked";
+  return { side, check, optional, ok: true, description };
+}
+
+function acceptMissingDelete(finding: Finding): Finding {
+  const { side, check, optional, failure } = finding;
+  if (check !== 'delete' || failure?.code !== 'store-forbidden') return finding;
+  const description =
+    'not permitted, and not needed without retention: run prune elsewhere, with its own key';
+  return { side, check, optional, ok: true, description };
+}
+
+/** Some stores lock objects by rules that their S3 API does not show, as R2 does. */
+function withLock(
+  protection: StoreCheck['protection'],
+  findings: readonly Finding[],
+): StoreCheck['protection'] {
+  const isLocked = findings.some(({ failure }) => failure instanceof ObjectProtected);
+  if (!isLocked || protection?.kind !== 'nothing') return protection;
+  return { kind: 'unknown', error: 'the store locks objects by rules that it does not show' };
+}
+
+function readProtection(repository: Repository, signal: AbortSignal): Promise<StoreCheck['protection']> {
+  return repository.protection(signal).catch((error: unknown) => {
+    signal.throwIfAborted();
+    return { kind: 'unknown', error: messageOf(error) };
+  });
+}
+
+async function checkPermissions(repository: Repository, signal: AbortSignal): Promise<Finding[]> {
+  const tests = repository.permissionTests(signal);
+  const findings: Finding[] = [];
+  for (const check of PERMISSIONS) {
+    const finding = await runCheck({ side: 'store', check, optional: check !== 'write' }, tests[check]);
+    const consequence = finding.ok ? '' : `; without it: ${CONSEQUENCES[check]}`;
+    findings.push({ ...finding, description: finding.description + consequence });
+    // The other tests need the object that this one writes.
+    if (check === 'write' && !finding.ok) break;
+  }
+  return findings;
+}
+
+/** What `list` reports; nothing if the backups cannot be read. */
+async function summarize(
+  repository: Repository,
+  viewer: CheckedCluster,
+  signal: AbortSignal,
+): Promise<Partial<StoreCheck>> {
+  const { now, origin, policy } = viewer;
+  try {
+    const catalogue = await repository.list(signal);
+    const { backups, modified } = catalogue;
+    const verdict = judge(catalogue, viewer);
+    const { latest, doubts } = verdict;
+    const changes = await repository.readChanges(now, signal);
+    const inventory = summarizeBackups(catalogue, viewer, { changes, verdict });
+    const planning = { ...viewer, repository, catalogue, signal };
+    const missingPin = pinFailure(policy.pinned ?? [], [...modified.keys()]);
+    return {
+      inventory,
+      latest: latest?.key,
+      verdict: verdictOn(catalogue, viewer, verdict),
+      doubts: doubts.filter(({ reason }) => reason !== 'OtherCluster').map(({ message }) => message),
+      recent: newestOf(backups, now, origin),
+      wouldDelete: hasLimit(policy) ? wouldDeleteOf(await previewPlan(planning)) : undefined,
+      findings: [
+        ...latestFindings(catalogue, latest, inventory.unusable),
+        ...findingOf({ side: 'store', check: 'pins', optional: false }, missingPin),
+      ],
+    };
+  } catch {
+    signal.throwIfAborted();
+    return {};
+  }
+}

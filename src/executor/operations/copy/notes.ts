@@ -1,0 +1,52 @@
+import type { Failure } from '../../../base/failure.ts';
+import type { ListedBackup } from '../../../history/backup.ts';
+import { judge } from '../../../history/verdict.ts';
+import { futureBackups } from '../../repository/unusable.ts';
+import { keyBelow, type CopyPlanning } from './plan.ts';
+import type { Ends } from './sidecars.ts';
+
+type Run = Ends & CopyPlanning;
+type Skipped = ReadonlyMap<string, Failure>;
+
+/** What a user must know before relying on a copy, although the run itself has not failed. */
+export function notesOnCopy(run: Run, wanted: readonly ListedBackup[], skipped: Skipped): string[] {
+  return [...unwantedNote(run, wanted, skipped), ...restoreNotes(run), ...futureNote(run)];
+}
+
+/** A copy with `--as-of` is meant to bring backups back, but the destination's retention may not want them. */
+function unwantedNote(
+  { source, from, to, prefix }: Run,
+  wanted: readonly ListedBackup[],
+  skipped: Skipped,
+): string[] {
+  if (source.live === source) return [];
+  const present = new Set([...to.backups, ...to.archived, ...to.orphans].map(({ key }) => key));
+  const left = from.backups.filter(
+    (each) => !wanted.includes(each) && !skipped.has(each.key) && !present.has(keyBelow(prefix, each.key)),
+  );
+  const newest = left.at(-1);
+  if (newest === undefined) return [];
+  return [
+    `${left.length} backup(s) up to ${newest.key} are not copied: the destination's retention would delete them in favour of ` +
+      'later ones. To get all, copy to a new bucket or prefix without retention',
+  ];
+}
+
+/** Until the next backup, only a restored one has the live data. */
+function restoreNotes({ from, to, prefix, now, origin }: Run): string[] {
+  const { doubts } = judge(from, { now, origin });
+  const keys = new Set([...from.backups, ...to.backups].map(({ key }) => keyBelow(prefix, key)));
+  const advice = 'make a new backup, and copy again';
+  return doubts.flatMap(({ alternative = '', ...doubt }) => {
+    if (doubt.reason === 'UnreadableRecord')
+      return `${doubt.message}. The copy may lack the restored backup: ${advice}`;
+    if (doubt.reason !== 'Restored' || keys.has(keyBelow(prefix, alternative))) return [];
+    return `${alternative} was restored after the latest backup, and neither store has it: ${advice}`;
+  });
+}
+
+function futureNote({ from, now }: Run): string[] {
+  return futureBackups(from.backups, now)
+    .slice(-1)
+    .map(({ failure }) => `${failure.message}, so latest may fail in both stores. ${failure.hint ?? ''}`);
+}

@@ -1,0 +1,45 @@
+import { asFailure } from '../../../base/failure.ts';
+import type { RetentionPlan } from '../../../history/retention.ts';
+import { applyPlan, isOnlyProtected } from '../../maintenance/apply-plan.ts';
+import { planFor, type Planning } from '../../maintenance/plan.ts';
+import { recordPrune, sweepLeftovers } from '../../maintenance/prune-traces.ts';
+import { updateIndex } from '../../maintenance/update-index.ts';
+import { endOfAges } from '../../repository/catalogue.ts';
+
+/** What `prune` works with. */
+export interface PruneInput extends Omit<Planning, 'catalogue' | 'made'> {
+  /** Only plan, and write nothing. */
+  readonly dryRun: boolean;
+}
+
+/** A plan whose `delete` has what was deleted, or in a dry run what would be. */
+export interface PruneResult extends RetentionPlan {
+  readonly notes: readonly string[];
+}
+
+/**
+ * Applies retention without making a backup.
+ * @throws {Failure} of the store, or `retention-failed`
+ */
+export async function prune(input: PruneInput): Promise<PruneResult> {
+  const { repository, dryRun, signal } = input;
+  const checked = await planFor({ ...input, catalogue: await repository.list(signal) });
+  const { plan, catalogue } = checked;
+  const notes = [...checked.notes];
+  if (dryRun) return { ...plan, notes };
+  notes.push(...(await recordPrune(repository, plan, signal)));
+  const deleted = new Set<string>();
+  try {
+    await applyPlan(repository, checked, { deleted: (key) => deleted.add(key), signal });
+  } catch (error) {
+    const failure = asFailure(error);
+    if (!isOnlyProtected(failure)) throw error;
+    notes.push(`retention: not permitted (${failure.message})`);
+  }
+  notes.push(
+    ...(await updateIndex(repository, catalogue, { deleted: [...deleted], hasAdded: false }, signal)),
+  );
+  const abandoned = new Date(endOfAges(catalogue, input.now).getTime() - input.policy.abandonedAfter);
+  notes.push(...(await sweepLeftovers(repository, abandoned, signal)));
+  return { ...plan, delete: plan.delete.filter(({ key }) => deleted.has(key)), notes };
+}

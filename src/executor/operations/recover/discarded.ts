@@ -1,0 +1,65 @@
+import { posix } from 'node:path';
+import { backupName } from '../../../history/acceptance.ts';
+import { wasTest } from '../../../history/earlier-releases.ts';
+import {
+  openRestores,
+  restoredKey,
+  timeOfRestore,
+  type History,
+  type Restore,
+} from '../../../history/history.ts';
+import { parseObjectKey } from '../../../archive/keys.ts';
+
+/** A restore that has discarded the data of a backup. */
+export interface Rollback {
+  /** Key of the restored backup, or the path of its file. */
+  readonly key: string;
+  /** Both have the values from before this time. Absent unless the discarded backup is known to continue from the restored one. */
+  readonly sharedUntil?: Date | undefined;
+}
+
+type Known = Pick<History, 'backups' | 'restores'>;
+
+/** The restore that has discarded the data of a backup, however many backups have followed. */
+export function rollbackOf(history: Known, key: string): Rollback | undefined {
+  const backup = history.backups.find((each) => each.key === key);
+  if (backup === undefined) return undefined;
+  const own = {
+    ...history,
+    restores: history.restores.filter((each) => each.restored !== undefined && !wasTest(each, backup)),
+  };
+  const later = openRestores(own, backup);
+  const restore = discarding(own, key, later);
+  if (restore === undefined) return undefined;
+  const restored = keyBeside(own, key, restore);
+  if (restored === undefined) return { key: restore.restored ?? '' };
+  const between = since(own, restored).filter((each) => !later.includes(each));
+  const continues = discarding(own, restored, between) === undefined;
+  return { key: restored, sharedUntil: continues ? parseObjectKey(restored)?.time : undefined };
+}
+
+/** The restore that has discarded a backup. A restore of a newer backup returns to that one's history, so only those before it count. */
+function discarding(history: Known, key: string, restores: readonly Restore[]): Restore | undefined {
+  const last = restores.at(-1);
+  if (last === undefined) return undefined;
+  const restored = keyBeside(history, key, last);
+  if (restored === undefined || backupName(restored) < backupName(key)) return last;
+  const undone = new Set([last, ...since(history, restored)]);
+  return discarding(
+    history,
+    key,
+    restores.filter((each) => !undone.has(each)),
+  );
+}
+
+/** The restores after a backup, which retention may have deleted. */
+function since({ restores }: Known, key: string): Restore[] {
+  return restores.filter((each) => timeOfRestore(each) >= (parseObjectKey(key)?.time.getTime() ?? Infinity));
+}
+
+/** The key of a restored backup in the location of `key`. The name of any other file or backup says nothing about its data. */
+function keyBeside({ backups }: Known, key: string, restore: Restore): string | undefined {
+  const restored = restoredKey(backups, restore) ?? '';
+  const isHere = posix.dirname(backupName(restored)) === posix.dirname(backupName(key));
+  return isHere && parseObjectKey(restored) !== undefined ? restored : undefined;
+}

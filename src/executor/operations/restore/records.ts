@@ -1,0 +1,77 @@
+import { randomBytes } from 'node:crypto';
+import { posix } from 'node:path';
+import { isOrdinary } from '../../../history/backup.ts';
+import { backupShowingTakeOver } from '../../../history/breaks.ts';
+import { EMPTY_PAST, openRestores, type History } from '../../../history/history.ts';
+import type { Ended, Started } from '../../../history/records.ts';
+import { endedKey, startedKey } from '../../../archive/keys.ts';
+import type { Repository } from '../../repository/repository.ts';
+
+/** The last backup of the data that a restore replaces. */
+export interface LastBackup {
+  /** Absent if there is none. */
+  readonly key?: string | undefined;
+  /** Whether an earlier restore followed it, so that it lacks the data that is replaced now. */
+  readonly isStale?: boolean;
+}
+
+/** A restore whose start is recorded. */
+export interface Recording {
+  readonly takesOver: boolean;
+  readonly replaced: LastBackup;
+  /** Whether the store is a copy. The first store then has no record. */
+  readonly isInCopy: boolean;
+  /** Records its end. Never rejects: without it, the restore counts from its start, and does not take over. */
+  readonly end: (ended: Ended, signal: AbortSignal) => Promise<void>;
+}
+
+/** The servers of a restore, and the setting `acceptedBackup`. */
+interface Target {
+  readonly clusterId?: string | undefined;
+  readonly accepted?: string | undefined;
+}
+
+/** Milliseconds for reading the history, which must leave time for the record. */
+const LISTING_TIMEOUT = 10_000;
+
+/**
+ * Records that a backup is about to be restored.
+ * @throws {Failure} of the store
+ */
+export async function startRecord(
+  repository: Repository,
+  started: Started,
+  signal: AbortSignal,
+  target: Target = {},
+): Promise<Recording> {
+  // Credentials that may write need not list or read.
+  const history: History = await repository
+    .list(AbortSignal.timeout(LISTING_TIMEOUT))
+    .catch(() => ({ ...EMPTY_PAST, backups: [] }));
+  const { backups } = history;
+  const later = (time: Date): Date =>
+    new Date(Math.max(time.getTime(), backups.at(-1)?.started.getTime() ?? 0));
+  const isStated = started.takesOver === true;
+  const shown = isStated
+    ? undefined
+    : backupShowingTakeOver(history, started.origin, target.clusterId, target);
+  const [time, takesOver] = [later(started.time), isStated || shown !== undefined];
+  const key = startedKey(repository.prefix, time, randomBytes(4).toString('hex'));
+  await repository.add(
+    key,
+    JSON.stringify({ ...started, time, takesOver, shownBy: shown && posix.basename(shown.key) }),
+    signal,
+  );
+  const last = backups.findLast(
+    ({ origin, cluster }) => origin === started.origin && cluster.id === target.clusterId,
+  );
+  return {
+    takesOver,
+    replaced: { key: last?.key, isStale: openRestores(history, last).length > 0 },
+    isInCopy: backups.findLast(isOrdinary)?.firstStored !== undefined,
+    end: (ended, stop) =>
+      repository
+        .add(endedKey(key), JSON.stringify({ ...ended, time: later(ended.time) }), stop)
+        .catch(() => undefined),
+  };
+}

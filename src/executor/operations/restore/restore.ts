@@ -1,0 +1,199 @@
+import { Failure } from '../../../base/failure.ts';
+import { retry } from '../../../base/time.ts';
+import { formatBytes, formatDuration } from '../../../base/units.ts';
+import { findLeader } from '../../../openbao/leader.ts';
+import { login, type Credentials } from '../../../openbao/login.ts';
+import type { ClusterAccess, OpenBaoNode } from '../../../openbao/node.ts';
+import {
+  checkRestorePolicy,
+  DEFAULT_READ_TIMEOUT,
+  postSnapshot,
+  readTimeoutOf,
+  type PostedSnapshot,
+} from '../../../openbao/restore.ts';
+import { waitUntilRestored, type RestoredCluster } from '../../../openbao/wait-until-restored.ts';
+import { describeMisfit, describeSteps } from '../../../archive/describe-fit.ts';
+import type { BackupFacts } from '../../../archive/facts.ts';
+import { fitOf, serverSideOf, type BackupSide } from '../../../archive/fit.ts';
+import { requireDescribed } from '../../../archive/manifest.ts';
+import { verifiedBytes } from '../../../archive/verified-bytes.ts';
+import type { SelectedBackup } from '../../repository/select.ts';
+import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
+import type { RestorePlan, RestoreTarget } from './plan.ts';
+
+/** What a restore works with. */
+export interface RestoreInput {
+  readonly cluster: ClusterAccess;
+  readonly credentials: () => Credentials;
+  readonly repository: SnapshotReader;
+  readonly backup: SelectedBackup;
+  /** Stands in for a missing manifest. */
+  readonly facts?: BackupFacts;
+  /** What decides whether it fits the servers. */
+  readonly side: BackupSide;
+  /** Restore even if it does not fit, as far as that can be waived. */
+  readonly force: boolean;
+  /** Milliseconds to wait for the cluster to come back. */
+  readonly timeout: number;
+  /** Called with a line for people at every step. */
+  readonly log: (line: string) => void;
+  readonly progress: (bytes: number, total?: number) => void;
+  /** Called as soon as the server has accepted the snapshot. It has to call `wait`, which waits for the cluster. */
+  readonly onAccepted?: (wait: () => Promise<RestoredCluster>) => Promise<RestoredCluster>;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Finds the active server and verifies the backup. It changes nothing.
+ * @throws {Failure} `object-…`, `not-a-backup`, `snapshot-unproven`, `restore-refused`
+ */
+export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
+  const { repository, backup, signal, log } = input;
+  // Verifying a large backup takes minutes, so check the server first.
+  const { leader, target, steps } = await findTarget(input);
+  leader.close();
+  log(`verifying ${backup.key}`);
+  const began = performance.now();
+  const progress = (read: number): void => input.progress(read, backup.manifest?.bytes);
+  const archive = await repository.verify(backup.key, { progress, signal });
+  const readingTook = performance.now() - began;
+  if (backup.manifest !== undefined) requireDescribed(backup.manifest, archive);
+  return { target, steps, backup, facts: input.facts, archive, readingTook };
+}
+
+/**
+ * Checks that the login works and may restore, without sending anything.
+ * @throws {Failure} `login-refused`, `server-forbidden`
+ */
+export async function requirePermission(input: RestoreInput): Promise<void> {
+  const leader = await findLeaderWithRetries(input);
+  try {
+    const session = await login(leader, input.credentials(), input.signal);
+    const isChecked = await checkRestorePolicy(leader, session.token, input).finally(() => session.end());
+    if (!isChecked)
+      input.log('warning: the login may not read its own capabilities, so its policy was not checked');
+  } finally {
+    leader.close();
+  }
+}
+
+/**
+ * Posts a verified backup to the active server, and waits until every server is back.
+ *
+ * The object is read a second time, so that not one byte of a damaged one reaches the server.
+ * @throws {Failure} `restore-refused` or `snapshot-unproven` when the data is unchanged; `restore-dropped` when OpenBao has not
+ *   applied it; `restore-unsettled` when the cluster is not healthy afterwards
+ */
+export function restoreBackup(input: RestoreInput, plan: RestorePlan): Promise<RestoredCluster> {
+  const { signal, log } = input;
+  return retry(() => replaceData(input, plan), {
+    attempts: 2,
+    firstDelay: 1_000,
+    // The server's data is unchanged, so sending it again is safe.
+    shouldRetry: (error) => {
+      const isDropped = error instanceof Failure && error.code === 'restore-dropped';
+      if (isDropped) log(`${error.message}; sending it once more`);
+      return isDropped;
+    },
+    signal,
+  });
+}
+
+async function replaceData(input: RestoreInput, plan: RestorePlan): Promise<RestoredCluster> {
+  const { repository, backup, signal, log } = input;
+  const { archive, readingTook } = plan;
+  const { leader, target } = await findTarget(input);
+  let posted: PostedSnapshot;
+  try {
+    requireSameCluster(plan.target, target);
+    const session = await login(leader, input.credentials(), signal);
+    try {
+      await warnOfTimeout(leader, session.token, { bytes: archive.bytes, readingTook }, input);
+      log(`sending ${formatBytes(archive.bytes)} to ${leader.address}`);
+      const chunks = await repository.read(backup.key, signal, { borrowed: true });
+      const snapshot = { bytes: archive.bytes, chunks: verifiedBytes(chunks, archive, backup.key) };
+      const { sealType } = input.side;
+      posted = await postSnapshot(leader, session.token, snapshot, { force: input.force, sealType, signal });
+    } catch (error) {
+      await session.end();
+      throw error;
+    }
+    // The session is not ended: it disappears with the old data, which is how waitUntilRestored confirms the restore.
+  } finally {
+    leader.close();
+  }
+  const wait = (): Promise<RestoredCluster> => {
+    const { kinds, lines } = plan.steps;
+    const steps =
+      lines.length === 0 ? undefined : { text: listSteps(lines), needsRestart: kinds.includes('Restart') };
+    if (steps !== undefined) log(`warning: ${steps.text}`);
+    log('waiting for every server to be unsealed and to have the data');
+    return waitUntilRestored(input.cluster, posted, { timeout: input.timeout, progress: log, steps, signal });
+  };
+  return input.onAccepted?.(wait) ?? wait();
+}
+
+function listSteps(lines: readonly string[]): string {
+  return ['The servers need these steps:', ...lines.map((line, index) => `  ${index + 1}. ${line}`)].join(
+    '\n',
+  );
+}
+
+/** Minutes may have passed since the server was shown to the user. */
+function requireSameCluster(planned: RestoreTarget, found: RestoreTarget): void {
+  if (found.clusterId === planned.clusterId) return;
+  throw new Failure(
+    'restore-refused',
+    `${found.address}: belongs to cluster ${found.clusterId ?? ''}, but the restore began with ${planned.clusterId ?? ''}`,
+    { hint: 'Nothing was sent. Check --address, and whether another restore ran meanwhile.' },
+  );
+}
+
+/** The active server, if it may take the backup. Close it when done. */
+async function findTarget(
+  input: RestoreInput,
+): Promise<{ readonly leader: OpenBaoNode } & Pick<RestorePlan, 'target' | 'steps'>> {
+  const leader = await findLeaderWithRetries(input);
+  try {
+    const servers = serverSideOf(await leader.health(input.signal), await leader.sealStatus(input.signal));
+    const subject = { backup: input.side, servers, force: '--force' };
+    const fit = fitOf(input.side, servers, { isForced: input.force });
+    if (!fit.fits) {
+      const { message, hint } = describeMisfit(fit.reason, subject);
+      throw new Failure('restore-refused', `${input.backup.key}: ${message}`, { hint });
+    }
+    const target = { address: leader.address, version: servers.version ?? '', clusterId: servers.clusterId };
+    return { leader, target, steps: { kinds: fit.steps, lines: describeSteps(fit.steps, subject) } };
+  } catch (error) {
+    leader.close();
+    throw error;
+  }
+}
+
+/** Nothing was changed yet, so DNS failures, elections and restarts are waited out. */
+function findLeaderWithRetries({ cluster, signal }: RestoreInput): Promise<OpenBaoNode> {
+  return retry(() => findLeader(cluster, { signal, mustBeOnly: true }), {
+    attempts: 4,
+    firstDelay: 2_000,
+    shouldRetry: (error) =>
+      error instanceof Failure && ['server-unreachable', 'no-leader'].includes(error.code),
+    signal,
+  });
+}
+
+/** Warns if the upload is likely to exceed the server's timeout. */
+async function warnOfTimeout(
+  leader: OpenBaoNode,
+  token: string,
+  upload: { readonly bytes: number; readonly readingTook: number },
+  input: Pick<RestoreInput, 'signal' | 'log'>,
+): Promise<void> {
+  const known = await readTimeoutOf(leader, token, input.signal);
+  const limit = known ?? DEFAULT_READ_TIMEOUT;
+  if (upload.readingTook < limit * 0.8) return;
+  input.log(
+    `warning: reading ${formatBytes(upload.bytes)} from the store took ${formatDuration(upload.readingTook)}, and ` +
+      `OpenBao limits an upload to ${formatDuration(limit)}${known === undefined ? ' unless configured otherwise' : ''}. ` +
+      'If it fails with a timeout, raise http_read_timeout of the listener, or copy the backup closer first.',
+  );
+}

@@ -1,0 +1,49 @@
+import { Failure } from '../../../base/failure.ts';
+import { backupName } from '../../../history/acceptance.ts';
+import type { RestorePlan } from './plan.ts';
+import type { LastBackup } from './records.ts';
+
+type Restored = Pick<RestorePlan, 'backup' | 'steps'>;
+
+const IF_SEALED =
+  'The undo needs unsealed servers. If they cannot be unsealed, initialize empty servers with the previous seal key, and restore there.';
+
+/**
+ * Adds how to undo a restore that OpenBao has accepted.
+ * @param command restores the pre-restore backup of this run, if it made one
+ */
+export function withUndo(
+  failure: Failure,
+  command: string | undefined,
+  last: LastBackup,
+  { backup, steps }: Restored,
+): Failure {
+  const replaced = `OpenBao has accepted the snapshot, so its data is replaced. ${howToUndo(command, last, backup.key)}`;
+  // Sealed servers are expected then, and the steps say how they are unsealed.
+  if (steps.kinds.length > 0) return withHint(failure, replaced, '\n');
+  return withHint(failure, /\bsealed\b/.test(failure.message) ? `${replaced}\n${IF_SEALED}` : replaced);
+}
+
+/** Adds how to undo a restore that OpenBao may have accepted. */
+export function withPossibleUndo(
+  failure: Failure,
+  command: string | undefined,
+  { backup }: Restored,
+): Failure {
+  return withHint(failure, howToUndo(command, {}, backup.key));
+}
+
+function howToUndo(command: string | undefined, { key, isStale }: LastBackup, restored: string): string {
+  if (command !== undefined) return `To undo: ${command}`;
+  if (key !== undefined && backupName(key) === backupName(restored))
+    return 'The replaced data was not backed up: the last backup is the one that was restored.';
+  if (key === undefined) return 'To undo: restore the last backup from before this restore';
+  return isStale === true
+    ? `The replaced data was not backed up: the last backup, ${key}, is from before an earlier restore.`
+    : `To undo: restore ${key}`;
+}
+
+function withHint(failure: Failure, more: string, separator = ' '): Failure {
+  const hint = failure.hint === undefined ? more : `${failure.hint}${separator}${more}`;
+  return new Failure(failure.code, failure.message, { hint, cause: failure });
+}

@@ -1,0 +1,80 @@
+import { Failure } from '../../../base/failure.ts';
+import { byKey } from '../../../base/paths.ts';
+import { manifestKey } from '../../../archive/keys.ts';
+import { markedBackups, type Unusable } from '../../repository/catalogue.ts';
+import type { Repository } from '../../repository/repository.ts';
+import { hintForEmpty } from '../../repository/unlisted.ts';
+import { mayBeRunning } from '../../repository/unusable.ts';
+import { isFailed, verdictByKey, type Reading, type Verdict } from './stored.ts';
+
+/** What `verify --all` has found. */
+export interface Verdicts {
+  /** Oldest first. */
+  readonly verdicts: readonly Verdict[];
+  /** Set if a backup failed, or none was verified. */
+  readonly failure: Failure | undefined;
+}
+
+/** Keys that an error names. The output has all. */
+const NAMED = 3;
+
+/**
+ * Verifies every backup of a cluster, one at a time, and continues after a damaged one.
+ * @throws {Failure} if the store itself fails
+ */
+export async function verifyAll(repository: Repository, now: Date, reading: Reading): Promise<Verdicts> {
+  const { log, signal } = reading;
+  const { backups, unusable, hider } = await repository.list(signal);
+  const verdicts: Verdict[] = [];
+  const listed = [...backups, ...markedBackups(unusable)];
+  for (const [at, { key }] of listed.entries()) {
+    log(`verifying ${at + 1} of ${listed.length}: ${key}`);
+    verdicts.push(await verdictByKey(repository, key, reading));
+  }
+  for (const each of unusable.filter(({ backup }) => backup === undefined)) {
+    if (mayBeRunning(each, now)) log(`warning: ${each.key} has no manifest yet, and is not verified`);
+    else verdicts.push(await verdictWithoutReading(repository, each, signal));
+  }
+  verdicts.sort(byKey);
+  return { verdicts, failure: failureOf(verdicts, repository, hider) };
+}
+
+/** A manifest without its snapshot is a lost backup, unless the listing saw a deletion that has ended since. */
+async function verdictWithoutReading(
+  repository: Repository,
+  { key, reason, failure }: Unusable,
+  signal: AbortSignal,
+): Promise<Verdict> {
+  if (reason === 'damaged' || reason === 'archived') return { key, result: reason, failure };
+  const isDeleted = reason === 'no-snapshot' && !(await repository.exists(manifestKey(key), signal));
+  return { key, result: isDeleted ? 'gone' : 'unreadable', failure };
+}
+
+function failureOf(
+  verdicts: readonly Verdict[],
+  { prefix, url }: Repository,
+  hider: string | undefined,
+): Failure | undefined {
+  const failed = verdicts.filter(isFailed);
+  if (failed.length === 0) {
+    if (verdicts.some(({ result }) => result === 'verified')) return undefined;
+    return new Failure('object-missing', `no backup could be verified below ${prefix} in ${url}`, {
+      hint: verdicts[0]?.failure?.hint ?? hintForEmpty({ hider }),
+    });
+  }
+  return errorFor(failed, verdicts.length);
+}
+
+function errorFor(failed: readonly Verdict[], total: number): Failure {
+  const more = failed.length > NAMED ? ` and ${failed.length - NAMED} more` : '';
+  const keys = failed.slice(0, NAMED).map(({ key }) => key);
+  const isDamaged = failed.some(({ result }) => result === 'damaged');
+  const code = isDamaged ? 'snapshot-unproven' : (failed[0]?.failure?.code ?? 'not-a-backup');
+  return new Failure(
+    code,
+    `${failed.length} of ${total} backups cannot be restored: ${keys.join(', ')}${more}`,
+    {
+      hint: 'Replace them with good copies if you have any, and check the disks of the store.',
+    },
+  );
+}

@@ -1,0 +1,248 @@
+import { backupHealth, type BackupHealth } from './backup-health.ts';
+import type { BackupSpec } from '../api/cluster/backup.ts';
+import type { Condition } from '../api/condition.ts';
+import { controlCharacterProblem } from '../api/target-rules.ts';
+import { sentence } from '../base/failure.ts';
+import { formatBytes } from '../base/units.ts';
+import type { Finding } from '../kube/conditions.ts';
+import {
+  acceptCommand,
+  predecessorCommands,
+  failedRuns,
+  hasSeveralPredecessors,
+  isInherited,
+  type BackupStatus,
+} from './history.ts';
+import { unusableBackup } from './losses.ts';
+import { withCommands } from '../model/backup-login.ts';
+import { lateFrom, scheduleProblem } from './schedule.ts';
+import { targetUrl } from './target.ts';
+import type { Cause } from './job-failure.ts';
+import { REPORT_LOST } from './job-outcome.ts';
+import type { ClusterNames } from '../model/names.ts';
+import { missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
+
+/** What decides whether a backup could be made now. */
+export interface Readiness {
+  /** What is wrong with the Secrets. */
+  readonly secrets: string | undefined;
+  /** Whether a Job tries the login. Otherwise only a role can be checked, and not a token. */
+  readonly isLoginTried?: boolean;
+  /** The result of the last check of the login; undefined before the first one. */
+  readonly login: Finding | undefined;
+  /** What keeps a backup, or the Job that lists the target, from starting. */
+  readonly stuck: string | undefined;
+  /** A likely cause if the store is unreachable. */
+  readonly storageHint?: string | undefined;
+  /** Why the network policies are certain to block the store. */
+  readonly storageBlocked?: string | undefined;
+  /** Why the CronJob does not follow the spec. */
+  readonly unapplied?: string | undefined;
+}
+
+/** Whether a backup could be made now. Of several obstacles it names the one to fix first. */
+export function readyFinding(backup: BackupSpec, status: BackupStatus, seen: Readiness): Finding {
+  const type = 'BackupReady';
+  // The stored result may be about an earlier role.
+  const checksLogin = seen.isLoginTried === true || backup.jwtAuthRole !== undefined;
+  const login = checksLogin ? seen.login : undefined;
+  const obstacle = [
+    obstacleOf('SecretNotUsable', seen.secrets),
+    obstacleOf('TargetNotUsable', nameProblem(backup)),
+    login?.status === 'False' ? login : undefined,
+    obstacleOf('NetworkClosed', seen.storageBlocked),
+    obstacleOf('TargetNotUsable', targetProblem(status, seen.storageHint)),
+    obstacleOf('PodStuck', seen.stuck),
+    obstacleOf('ScheduleNotValid', scheduleProblem(backup)),
+    obstacleOf('NotApplied', seen.unapplied),
+  ].find((found) => found !== undefined);
+  if (obstacle !== undefined) return { ...obstacle, type, status: 'False' };
+
+  const place = targetUrl(backup.target);
+  const isUnasked = checksLogin && login === undefined;
+  const unasked = isUnasked ? 'OpenBao' : place;
+  return isUnasked || status.target !== place
+    ? { type, status: 'Unknown', reason: 'NotAsked', message: `${unasked} has not been checked yet` }
+    : { type, status: 'True', reason: 'Ready', message: `backups go to ${place}` };
+}
+
+function obstacleOf(
+  reason: Finding['reason'],
+  message: string | undefined,
+): Pick<Finding, 'reason' | 'message'> | undefined {
+  return message === undefined ? undefined : { reason, message };
+}
+
+/** The API server refuses such a name, but a stored resource may have one, and an earlier executor takes it. */
+function nameProblem({ target }: BackupSpec): string | undefined {
+  const problem = controlCharacterProblem(target);
+  return problem && `spec.backup.target.${problem.field}: ${problem.description}`;
+}
+
+function targetProblem({ targetFailure }: BackupStatus, storageHint: string | undefined): string | undefined {
+  if (targetFailure === undefined) return undefined;
+  const isUnreported = ['no-report', REPORT_LOST].includes(targetFailure.code);
+  const what = isUnreported ? 'cannot list the backup target' : 'spec.backup.target';
+  return `${what}: ${sentence(withStorageHint(targetFailure, storageHint))}`;
+}
+
+/** What decides whether backups are made as they should. */
+export interface Health extends Pick<Readiness, 'storageHint'> {
+  /** Why a run that should have started has not. */
+  readonly stuck: string | undefined;
+  readonly sealKeys: SealKeys;
+  /** Name of the CronJob that makes backups. */
+  readonly cronJob: string;
+  /** Key of the backup that `spec.initFrom` has restored. */
+  readonly startedWith?: string | undefined;
+  readonly now: Date;
+}
+
+/** Whether a recent backup can be restored. Of several problems it names the most urgent. */
+export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: Health): Finding {
+  const { lastSuccess, count = 0 } = status;
+  const unusable = unusableBackup(status);
+  const problems = {
+    SealKeyMissing: missingSealKey(seen.sealKeys, lastSuccess, isInherited(status, seen.startedWith)),
+    ...(unusable && { [unusable.reason]: unusable.message }),
+    PodStuck: seen.stuck,
+    LastRunFailed: (lastSuccess && nameProblem(backup)) ?? failureMessage(status, seen.storageHint),
+    Late: lateMessage(backup, status, seen),
+    ScheduleNotValid: backup.suspend ? undefined : scheduleProblem(backup),
+    TooOld: tooOldMessage(backup, status, seen.now),
+  };
+  const health = backupHealth(problems, lastSuccess !== undefined);
+  const messages: Partial<Record<BackupHealth['reason'], string | undefined>> = {
+    ...problems,
+    NoBackupYet: noBackupMessage(count, seen),
+    Proven: lastSuccess && `latest verified backup: ${lastSuccess.key} (${formatBytes(lastSuccess.bytes)})`,
+  };
+  return { type: 'BackupHealthy', ...health, message: messages[health.reason] ?? '' };
+}
+
+function noBackupMessage(count: number, { startedWith }: Health): string {
+  if (startedWith !== undefined)
+    return `no backup has been made since the cluster started with ${startedWith}`;
+  return count === 0
+    ? 'no backup has been made yet'
+    : `this cluster has made no backup yet. Those in the bucket (${count}) are from an earlier cluster with its name. Only if this one has come back empty, and should have their data, restore it before the first backup`;
+}
+
+function failureMessage(status: BackupStatus, storageHint: string | undefined): string | undefined {
+  const { lastFailure } = status;
+  if (lastFailure === undefined || failedRuns(status).count === 0) return undefined;
+  return `${lastFailure.job}: ${sentence(withStorageHint(lastFailure, storageHint))}`;
+}
+
+/** Milliseconds for which a backup counts as recent if there is no schedule. */
+const MAX_UNSCHEDULED_AGE = 7 * 24 * 3_600_000;
+
+function tooOldMessage(
+  { schedule, suspend }: BackupSpec,
+  { lastSuccess }: BackupStatus,
+  now: Date,
+): string | undefined {
+  if (lastSuccess === undefined || (schedule !== undefined && !suspend)) return undefined;
+  if (now.getTime() - Date.parse(lastSuccess.time) <= MAX_UNSCHEDULED_AGE) return undefined;
+  const cause = suspend ? 'spec.backup.suspend is true' : 'spec.backup.schedule is not set';
+  return `the latest backup is from ${lastSuccess.time}, and ${cause}. Back up now, and turn the schedule on`;
+}
+
+function lateMessage(
+  { timeout }: BackupSpec,
+  { dueSince }: BackupStatus,
+  { cronJob, now }: Health,
+): string | undefined {
+  if (dueSince === undefined || now <= lateFrom(dueSince, timeout)) return undefined;
+  return (
+    `no backup since the one due at ${dueSince}. Run kubectl describe cronjob ${cronJob}, and check for quotas and for a run that is ` +
+    'still active'
+  );
+}
+
+/**
+ * Whether old backups are kept until the latest one is accepted.
+ * @param accepted key of the accepted backup
+ */
+export function retentionFinding(
+  { retentionHeld, lastSuccess }: BackupStatus,
+  { namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>,
+  accepted: string | undefined,
+): Finding[] {
+  const type = 'RetentionHeld';
+  if (retentionHeld === undefined || retentionHeld.backup === accepted) {
+    const message =
+      retentionHeld === undefined
+        ? 'no backup waits to be accepted'
+        : `${retentionHeld.backup} was accepted: from the next backup on, only spec.backup.retention decides what is kept`;
+    return lastSuccess === undefined ? [] : [{ type, status: 'False', reason: 'NotHeld', message }];
+  }
+  const { reason, message, backup, lastGood } = retentionHeld;
+  const kept =
+    lastGood === undefined
+      ? 'No old backup is deleted until you accept this one'
+      : `${lastGood} has the data from before, and is kept until you accept this one`;
+  const what =
+    reason === 'SnapshotsMissing'
+      ? `${message}. If those backups are no longer needed, run`
+      : `${message}. ${kept}. If its data is right, run`;
+  const command = `kubectl ${acceptCommand(cluster, backup, `--namespace=${namespace}`)}`;
+  return [
+    { type, status: 'True', reason: reason as Finding['reason'], message: withCommands(what, [command]) },
+  ];
+}
+
+const PREDECESSOR = 'PredecessorBackups';
+
+/**
+ * Whether backups of an earlier cluster with this name wait for a decision.
+ * @param known conditions of the cluster
+ */
+export function predecessorFinding(
+  status: BackupStatus,
+  { namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>,
+  known: readonly Pick<Condition, 'type'>[] = [],
+): Finding[] {
+  const type = PREDECESSOR;
+  const { predecessor } = status;
+  if (predecessor === undefined) {
+    const message = 'no backups of an earlier cluster wait for a decision';
+    return known.some((one) => one.type === type)
+      ? [{ type, status: 'False', reason: 'Settled', message }]
+      : [];
+  }
+  const { count, time } = predecessor;
+  const what = hasSeveralPredecessors(status)
+    ? 'the bucket has backups of several earlier clusters with this name and other data. If this cluster should have the data of one, ' +
+      'restore lists the backups to choose from. It needs the seal key of that cluster. To keep the present data instead, run only the last command'
+    : `the bucket has ${count} backup(s) of an earlier cluster with this name and other data, the latest from ${time}. If this cluster ` +
+      'should have that data, restore it, which needs the seal key of that cluster. To keep the present data instead, run only the last command';
+  const commands = predecessorCommands(status, cluster, `--namespace=${namespace}`).map(
+    (each) => `kubectl ${each}`,
+  );
+  return [{ type, status: 'True', reason: 'Undecided', message: withCommands(what, commands) }];
+}
+
+/**
+ * The conditions of a cluster without `spec.backup` that used to have backups.
+ * @param known its stored conditions
+ */
+export function unwantedFindings(known: readonly Pick<Condition, 'type'>[] = []): Finding[] {
+  const message = 'no backups are made: spec.backup is not set';
+  const others = ['BackupRestorable', 'BackupsIntact', 'BackupCopied', 'RetentionHeld', PREDECESSOR].filter(
+    (one) => known.some(({ type }) => type === one),
+  );
+  return ['BackupReady', 'BackupHealthy', ...others].map((type) => ({
+    type,
+    status: 'Unknown',
+    reason: 'NotWanted',
+    message,
+  }));
+}
+
+/** Adds a hint about the cluster's network policies, which the executor cannot know about. */
+export function withStorageHint(cause: Cause, storageHint: string | undefined): Cause {
+  return cause.code === 'store-unreachable' && storageHint !== undefined
+    ? { ...cause, hint: storageHint }
+    : cause;
+}

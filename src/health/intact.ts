@@ -1,0 +1,160 @@
+import type { Condition } from '../api/condition.ts';
+import type { Inventory } from '../api/report.ts';
+import type { Finding } from '../kube/conditions.ts';
+import type { ClusterNames } from '../model/names.ts';
+import type { BackupStatus } from './history.ts';
+import { withCommands } from '../model/backup-login.ts';
+
+type Loss = NonNullable<BackupStatus['lastLoss']>;
+
+/** The condition about vanished and overwritten backups. */
+export const BACKUPS_INTACT = 'BackupsIntact';
+
+/** Milliseconds for which a loss keeps the condition `False`. */
+const LOSS_LASTS = 24 * 3_600_000;
+
+/** The bucket is listed about every hour. After a longer gap, the operator may have missed runs and their deletions. */
+const MAX_GAP = 3 * 3_600_000;
+
+/** What a Job has found in the bucket. */
+export interface Sighting {
+  /** How many backups are missing that the retention of backup runs has not deleted. */
+  readonly missing: number;
+  readonly inventory?: Inventory | undefined;
+  /** When the Job ended. */
+  readonly ended?: Date;
+  /** Whether no other backup run may have changed the bucket meanwhile. */
+  readonly isAlone?: boolean;
+  /** Whether `spec.backup.retention` has limits. */
+  readonly hasRetention?: boolean;
+}
+
+/** What a {@link Sighting} means. */
+export interface Assessment {
+  /** Backups that neither retention nor `prune` has deleted. */
+  readonly vanished: number;
+  /** Backups that were overwritten, if that is news. */
+  readonly overwritten: number;
+  readonly fields: Pick<BackupStatus, 'lastLoss' | 'lastListing'>;
+}
+
+/** Compares what a Job has found with the status. */
+export function assessLoss(before: BackupStatus, seen: Sighting, now: Date): Assessment {
+  const vanished = Math.max(0, seen.missing - prunedSince(before, seen.inventory));
+  const { count: overwritten = 0, first } = newOverwrites(before, seen) ?? {};
+  const lastLoss = {
+    time: now.toISOString(),
+    count: vanished,
+    ...(overwritten > 0 && { overwritten }),
+    ...intactTime(before, seen, now, first),
+  };
+  const isLoss = overwritten > 0 || isAlarming(before, seen, vanished);
+  return { vanished, overwritten, fields: { ...listingIn(before, seen), ...(isLoss && { lastLoss }) } };
+}
+
+/** Executors report an overwrite for a week. */
+function newOverwrites({ lastLoss }: BackupStatus, { inventory }: Sighting): Inventory['overwritten'] {
+  const found = inventory?.overwritten;
+  return found && timeOf(found.last) <= timeOf(lastLoss?.time) ? undefined : found;
+}
+
+/** Milliseconds since 1970; NaN without a time. */
+const timeOf = (time = ''): number => Date.parse(time);
+
+function prunedSince({ lastListing }: BackupStatus, inventory: Inventory | undefined): number {
+  const [earlier, pruned] = [lastListing?.pruned, inventory?.pruned];
+  if (earlier === undefined || pruned === undefined) return 0;
+  // The count starts again if its record was deleted.
+  return pruned < earlier ? pruned : pruned - earlier;
+}
+
+function listingIn({ lastListing }: BackupStatus, { inventory, ended }: Sighting): Assessment['fields'] {
+  if (inventory === undefined || ended === undefined) return {};
+  const { oldest, pruned = lastListing?.pruned, versioned } = inventory;
+  return { lastListing: { time: ended.toISOString(), oldest, pruned, versioned } };
+}
+
+/** The loss of most backups always is. That of a few is, unless the count is in doubt or a lifecycle rule explains it. */
+function isAlarming(before: BackupStatus, seen: Sighting, vanished: number): boolean {
+  const { count = vanished, lastListing } = before;
+  if (2 * vanished > count) return true;
+  if (vanished === 0 || !isExact(before, seen)) return false;
+  const { oldest, pruned } = seen.inventory ?? {};
+  // Where nothing else deletes, a lifecycle rule is the retention. It takes the oldest first.
+  return seen.hasRetention === true || pruned !== 0 || oldest === lastListing?.oldest;
+}
+
+/** Older executors do not report what `prune` has deleted, and a failed run may have deleted backups without a report. */
+function isExact({ lastListing, consecutiveFailures = 0 }: BackupStatus, seen: Sighting): boolean {
+  if (lastListing?.pruned === undefined || seen.inventory?.pruned === undefined) return false;
+  const gap = Number(seen.ended) - Date.parse(lastListing.time);
+  return seen.isAlone === true && consecutiveFailures === 0 && gap <= MAX_GAP;
+}
+
+/** For a versioned bucket, the last time at which it was known to be intact. An attack may span several listings. */
+function intactTime(
+  { lastListing, lastLoss }: BackupStatus,
+  { inventory }: Sighting,
+  now: Date,
+  firstOverwrite: string | undefined,
+): Pick<Loss, 'asOf'> {
+  if ((inventory?.versioned ?? lastListing?.versioned) !== true) return {};
+  const times = [
+    // Kubernetes rounds the end of a Job down to a second, in which its manifest may have been stored.
+    timeOf(lastListing?.time) + 1_000,
+    timeOf(firstOverwrite),
+    isRecent(lastLoss, now) ? timeOf(lastLoss.asOf) : NaN,
+  ].filter((time) => !Number.isNaN(time));
+  return times.length === 0 ? {} : { asOf: new Date(Math.min(...times)).toISOString() };
+}
+
+function isRecent(loss: Loss | undefined, now: Date): loss is Loss {
+  return loss !== undefined && now.getTime() - Date.parse(loss.time) < LOSS_LASTS;
+}
+
+/** The command that restores the last backup from before a loss. */
+function restoreAsOfCommand(
+  { namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>,
+  asOf: string,
+): string {
+  return `kubectl openbao restore ${cluster} --namespace=${namespace} --as-of=${asOf}`;
+}
+
+/** Whether backups have recently vanished or changed. A cluster that never lost one has no such condition. */
+export function intactFinding(
+  { lastLoss }: BackupStatus,
+  names: Pick<ClusterNames, 'namespace' | 'cluster'>,
+  now: Date,
+  known: readonly Pick<Condition, 'type'>[] = [],
+): Finding[] {
+  const type = BACKUPS_INTACT;
+  if (lastLoss === undefined) {
+    // The status forgets a loss when the target changes.
+    const message = 'no backup has vanished or changed in this target';
+    return known.some((one) => one.type === type)
+      ? [{ type, status: 'True', reason: 'NoRecentLoss', message }]
+      : [];
+  }
+  const { time, count, overwritten, asOf } = lastLoss;
+  if (!isRecent(lastLoss, now))
+    return [
+      {
+        type,
+        status: 'True',
+        reason: 'NoRecentLoss',
+        message: `no backup has vanished or changed since ${time}`,
+      },
+    ];
+  const losses = [
+    ...(count > 0 ? [`${count} backup(s) vanished, and retention did not delete them`] : []),
+    ...(overwritten === undefined ? [] : [`${overwritten} backup(s) were overwritten`]),
+  ];
+  const what = `${losses.join('; ')} (noticed at ${time}). Find out who did it, replace the credentials of the bucket, and back up`;
+  const message =
+    asOf === undefined
+      ? what
+      : withCommands(`${what}. The bucket has versions. Only if the cluster has lost data too, restore it`, [
+          restoreAsOfCommand(names, asOf),
+        ]);
+  return [{ type, status: 'False', reason: overwritten === undefined ? 'Vanished' : 'Overwritten', message }];
+}

@@ -1,0 +1,163 @@
+import { isTruncatedReport, readReport, type ReportedResult } from '../api/report.ts';
+import { parseJson } from '../base/json.ts';
+import { isTrue } from '../kube/conditions.ts';
+import type { Job, Pod } from '../kube/kinds.ts';
+import type { Stored } from '../kube/object.ts';
+import { redirectedTo, REDIRECTION_HINT } from './redirected.ts';
+import { TARGET } from './target.ts';
+import {
+  hasEnded,
+  lossOf,
+  reportedCause,
+  terminatedOf,
+  unreportedCause,
+  type Cause,
+  type JobCondition,
+  type Remains,
+  type Terminated,
+} from './job-failure.ts';
+
+/** How a Job ended. */
+export interface Outcome {
+  readonly uid: string;
+  readonly job: string;
+  readonly ended: Date;
+  readonly succeeded: boolean;
+  /** Where it put backups, or looked for them; undefined where that was not recorded. */
+  readonly target: string | undefined;
+  /** What the executor reported; undefined when it could not. */
+  readonly report: ReportedResult | undefined;
+  /** What failed, by the report of the executor or else by Kubernetes. */
+  readonly failure: Cause | undefined;
+  /** Whether the report is missing because the kubelet has truncated it. */
+  readonly isTruncated?: boolean;
+}
+
+/** Annotation of a Job with its program's result, for a pod that is deleted because only sidecars still run. */
+const ENDED = 'openbao.org/ended';
+
+/** The mark that keeps the outcome of a Job when its pod goes. */
+export function markOfEnd(terminated: Terminated): Record<string, string> {
+  return { [ENDED]: JSON.stringify(terminated) };
+}
+
+/**
+ * How a Job ended, or undefined while it runs. Only its program counts: a sidecar may run forever, or fail. A Job on a lost node has
+ * failed, although Kubernetes waits for the pod as long as the node exists.
+ */
+export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: Date): Outcome | undefined {
+  const pod = podOf(job, pods);
+  const { uid, name, creationTimestamp, annotations } = job.metadata;
+  const terminated = (parsed(annotations?.[ENDED]) as Terminated | undefined) ?? terminatedOf(pod);
+  const end = endOf(job, { pod, terminated }, now);
+  if (end === undefined) return undefined;
+  const succeeded = end.type === 'Complete';
+  const report = readReport(terminated?.message);
+  return unlessRedirected(job, {
+    uid,
+    job: name,
+    succeeded,
+    report,
+    ...(isTruncatedReport(terminated?.message) && { isTruncated: true }),
+    ended: new Date(end.lastTransitionTime ?? creationTimestamp),
+    target: annotations?.[TARGET],
+    failure: failureOf(end, { pod, terminated }, report?.failure),
+  });
+}
+
+/** A backup in another place is none of this cluster: no restore looks for it there. Nor does what its run has seen there count. */
+function unlessRedirected(job: Stored<Job>, outcome: Outcome): Outcome {
+  const key = outcome.report?.backup?.key;
+  const place = key === undefined ? undefined : redirectedTo(job, key);
+  if (place === undefined) return outcome;
+  const message = `the backup went to ${place} instead of ${outcome.target ?? ''}, where a restore looks for it`;
+  const failure = { code: 'backup-unusable', message, hint: REDIRECTION_HINT };
+  return { ...outcome, succeeded: false, report: undefined, failure };
+}
+
+/** Code of a run that exited with 0, but whose report cannot be read. */
+export const REPORT_LOST = 'report-lost';
+
+/** The failure of a run whose result is needed. A lost report counts as one, since it may have had warnings. */
+export function problemOf({ failure, succeeded, report, isTruncated }: Outcome): Cause | undefined {
+  if (failure !== undefined || !succeeded || report !== undefined) return failure;
+  return isTruncated === true
+    ? {
+        code: REPORT_LOST,
+        message: 'the run has finished, but its result is unknown: the kubelet truncated its report',
+        hint: 'The pod has too many containers. Turn off sidecar injection for it, so that it has at most five, including init containers. Its log has the result.',
+      }
+    : {
+        code: REPORT_LOST,
+        message: 'the run has finished, but its result is unknown: its pod was deleted, or left no report',
+        hint: 'Run it again. If this repeats, find out what deletes finished pods.',
+      };
+}
+
+function failureOf(end: JobCondition, remains: Remains, reported: Cause | undefined): Cause | undefined {
+  if (reported !== undefined) return reportedCause(reported, remains.pod);
+  return end.type === 'Complete' ? undefined : unreportedCause(end, remains);
+}
+
+/** The condition by which Kubernetes has ended a Job. Its outcome may be known earlier. */
+export function finalConditionOf({ status }: Stored<Job>): JobCondition | undefined {
+  return status?.conditions?.find(
+    ({ type, status: is }) => (type === 'Complete' || type === 'Failed') && is === 'True',
+  );
+}
+
+function endOf(job: Stored<Job>, { pod, terminated }: Remains, now: Date): JobCondition | undefined {
+  const end = finalConditionOf(job);
+  if (terminated !== undefined && !restarts(job, terminated, pod)) {
+    const type = terminated.exitCode === 0 ? 'Complete' : 'Failed';
+    return {
+      ...end,
+      type,
+      status: 'True',
+      lastTransitionTime: terminated.finishedAt ?? end?.lastTransitionTime,
+    };
+  }
+  // Jobs and pods are watched separately, so the pod's report may not have arrived yet.
+  return pod === undefined || hasEnded(pod) ? end : lossOf(pod, now);
+}
+
+/** Whether a run was ended by a drained node or by suspending its Job. The Job then starts another pod, unless it has failed. */
+function restarts(job: Stored<Job>, { exitCode }: Terminated, pod: Stored<Pod> | undefined): boolean {
+  if (exitCode === 0 || pod === undefined) return false;
+  return isTrue(pod.status?.conditions, 'DisruptionTarget') || wasSuspended(job, pod);
+}
+
+/** Whether Kubernetes deleted a pod because its Job was suspended. The pod may still exist when the Job has been resumed. */
+function wasSuspended(job: Stored<Job>, { metadata }: Stored<Pod>): boolean {
+  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = metadata;
+  if (deletionTimestamp === undefined || job.metadata.annotations?.[ENDED] !== undefined) return false;
+  return Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1_000 <= suspendedUntil(job);
+}
+
+/** The time in milliseconds up to which a Job may have been suspended. Resuming a Job resets its start time. */
+function suspendedUntil({ spec, status }: Stored<Job>): number {
+  const { conditions = [], startTime } = status ?? {};
+  if (spec?.suspend === true || isTrue(conditions, 'Suspended')) return Infinity;
+  if (startTime !== undefined) return Date.parse(startTime);
+  return conditions.some(({ type }) => type === 'Suspended') ? Infinity : -Infinity;
+}
+
+/** The latest pod of a Job. It is matched by UID, since a pod of an earlier Job with this name may linger. */
+export function podOf(job: Stored<Job>, pods: readonly Stored<Pod>[]): Stored<Pod> | undefined {
+  const { uid } = job.metadata;
+  return pods
+    .filter(({ metadata }) => metadata.labels?.['batch.kubernetes.io/controller-uid'] === uid)
+    .toSorted((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp))
+    .at(-1);
+}
+
+/** Whether the program of a pod may be running, now or later. */
+export function mayRun(pod: Stored<Pod>, now: Date): boolean {
+  return !hasEnded(pod) && terminatedOf(pod) === undefined && lossOf(pod, now) === undefined;
+}
+
+/** The object in a text, if there is one. */
+function parsed(text = ''): object | undefined {
+  const value = parseJson(text);
+  return typeof value === 'object' && value !== null ? value : undefined;
+}

@@ -1,0 +1,138 @@
+import * as z from 'zod';
+import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
+import { messageOf } from '../../../base/failure.ts';
+import { printable } from '../../../base/layout.ts';
+import { shellWord } from '../../../base/shell.ts';
+import type { Stored } from '../../../kube/object.ts';
+import { ADMIN } from '../../../model/administrator.ts';
+import { EMERGENCY_POLICY } from '../../../model/emergency-login.ts';
+import { namesOf } from '../../../model/names.ts';
+import { kubectlCommand, type Access } from '../../connection/access.ts';
+
+/** Sends a request to OpenBao, and resolves with undefined if the path has nothing. */
+export type Send = (
+  method: string,
+  path: string,
+  body?: object,
+  query?: Record<string, string>,
+) => Promise<unknown>;
+
+const { mount, username, policy } = ADMIN;
+const USER_PATH = `auth/${mount}/users/${username}`;
+const MFA_PATH = 'identity/mfa/login-enforcement';
+const RESET_POLICY = `bao policy read ${EMERGENCY_POLICY} | bao policy write ${policy} -`;
+
+const mountsSchema = z.object({ data: z.record(z.string(), z.object({ accessor: z.string() })) });
+const policySchema = z.object({ data: z.object({ policy: z.string() }) });
+const names = z.array(z.string()).nullish();
+const entitySchema = z.object({
+  data: z.object({ id: z.string(), disabled: z.boolean(), group_ids: names }),
+});
+const enforcementSchema = z.object({
+  auth_method_accessors: names,
+  auth_method_types: names,
+  identity_entity_ids: names,
+  identity_group_ids: names,
+});
+const enforcementsSchema = z.object({
+  data: z.object({ key_info: z.record(z.string(), enforcementSchema) }),
+});
+const userSchema = z.object({
+  data: z.object({ token_policies: z.array(z.string()), token_bound_cidrs: z.array(z.string()) }),
+});
+
+/** The lines that explain how to repair the administrator's login. It never rejects: the session matters more than the advice. */
+export async function passwordAdvice(
+  access: Pick<Access, 'typed'>,
+  cluster: Stored<OpenBaoCluster>,
+  send: Send,
+): Promise<string[]> {
+  const secret = namesOf(cluster).admin;
+  const onSecret =
+    cluster.status?.awaitsFirstLogin === true
+      ? `Put it into the Secret ${secret} too: until the first login of ${username}, the operator sets that password.`
+      : `Then remove the old one: ${kubectlCommand(access, `delete secret ${secret} --ignore-not-found`)}`;
+  try {
+    const accessor = mountsSchema.parse(await send('GET', 'sys/auth')).data[`${mount}/`]?.accessor;
+    const rules = await readPolicy(send, policy);
+    const isChanged = rules !== undefined && rules !== (await readPolicy(send, EMERGENCY_POLICY));
+    return [
+      `To give the user ${username} a new password, which the last command reads without a prompt:`,
+      ...passwordCommands(accessor, rules !== undefined).map((command) => `  ${command}`),
+      onSecret,
+      ...(accessor === undefined ? [] : await adviceOnUser(send, accessor)),
+      ...(isChanged
+        ? [
+            `The policy ${policy} may lack rights. To replace it, which gives all its users all rights:`,
+            `  ${RESET_POLICY}`,
+          ]
+        : []),
+    ];
+  } catch (error) {
+    return [`warning: cannot check the login of the user ${username}: ${messageOf(error)}`];
+  }
+}
+
+async function readPolicy(send: Send, name: string): Promise<string | undefined> {
+  return policySchema.safeParse(await send('GET', `sys/policies/acl/${name}`)).data?.data.policy.trim();
+}
+
+function passwordCommands(accessor: string | undefined, hasPolicy: boolean): string[] {
+  return [
+    ...(accessor === undefined ? [`bao auth enable ${mount}`] : []),
+    ...(hasPolicy ? [] : [RESET_POLICY]),
+    ...(accessor === undefined ? [] : [`bao write -force sys/locked-users/${accessor}/unlock/${username}`]),
+    // Last, or a pasted line becomes the password. With an empty one, OpenBao reports success and keeps the old one.
+    `read -rs new && : "\${new:?is empty}" && printf %s "$new" | bao write ${USER_PATH} password=- token_policies=${policy}`,
+  ];
+}
+
+/** What a new password does not repair. Each may be intended, so it gets a command of its own. */
+async function adviceOnUser(send: Send, accessor: string): Promise<string[]> {
+  const user = userSchema.safeParse(await send('GET', USER_PATH)).data?.data;
+  const { token_policies: policies = [], token_bound_cidrs: cidrs = [] } = user ?? {};
+  const others = policies.filter((name) => name !== policy && name !== 'default');
+  return [
+    ...(others.length === 0
+      ? []
+      : [
+          `The user loses these policies, unless you add them to token_policies: ${printable(others.join(','))}`,
+        ]),
+    ...(cidrs.length === 0
+      ? []
+      : [
+          `The user can log in only from ${printable(cidrs.join(', '))}. To allow all addresses:`,
+          `  bao write ${USER_PATH} token_bound_cidrs=`,
+        ]),
+    ...(await adviceOnEntity(send, accessor)),
+  ];
+}
+
+async function adviceOnEntity(send: Send, accessor: string): Promise<string[]> {
+  const alias = { alias_name: username, alias_mount_accessor: accessor };
+  const entity = entitySchema.safeParse(await send('POST', 'identity/lookup/entity', alias)).data?.data;
+  return [
+    ...(entity?.disabled !== true
+      ? []
+      : [
+          "The user's entity is disabled. To enable it:",
+          `  bao write ${shellWord(`identity/entity/id/${entity.id}`)} disabled=false`,
+        ]),
+    ...(await adviceOnMfa(send, [accessor, mount, entity?.id, ...(entity?.group_ids ?? [])])),
+  ];
+}
+
+/** @param targets what an enforcement can name the user by: accessor and type of the auth method, entity, and groups */
+async function adviceOnMfa(send: Send, targets: readonly (string | undefined)[]): Promise<string[]> {
+  const list = enforcementsSchema.safeParse(await send('GET', MFA_PATH, undefined, { list: 'true' }));
+  const commands = Object.entries(list.data?.data.key_info ?? {})
+    .filter(([, enforcement]) =>
+      Object.values(enforcement).some((ids) => ids?.some((id) => targets.includes(id))),
+    )
+    .map(([name]) => `  bao delete ${printable(shellWord(`${MFA_PATH}/${name}`))}`);
+  if (commands.length === 0) return [];
+  return [
+    'The user needs a second factor. To remove that rule, for all users that it applies to:',
+    ...commands,
+  ];
+}

@@ -1,0 +1,179 @@
+import { Command } from 'commander';
+import { keysInData, type KeyEntries, type SealKeyFile } from '../../../seal-keys/key-file.ts';
+import { digestOf } from '../../../base/digest.ts';
+import { Failure } from '../../../base/failure.ts';
+import { helpText } from '../../../base/help.ts';
+import { isRefusal } from '../../../kube/failure.ts';
+import { LOADED } from '../../../seal-keys/keys.ts';
+import { kubectlCommand, type Access } from '../../connection/access.ts';
+import { KeyLacking, keysAfterEmptyReturn, keysAfterLoad } from '../../diagnosis/seal-key-load.ts';
+import {
+  idsIn,
+  inKnownEncoding,
+  keysOfMember,
+  keysOfSecret,
+  lacking,
+  type FoundKeys,
+} from '../../diagnosis/seal-key-sources.ts';
+import { describeLoad, type LoadedKeys } from '../../render/seal-key-load.ts';
+import { listClusters } from '../../state/find-cluster.ts';
+import { memberKeyReader, type ReadMemberKeys } from '../../state/member-keys.ts';
+import { readSealKeyFile } from '../../state/seal-key-file.ts';
+import { readSealKeyState, type KeyOwner, type SealKeyState } from '../../state/seal-key-state.ts';
+import { managerOf } from '../../state/secret-manager.ts';
+import type { Context } from '../context.ts';
+import { notifyOperator, untilKeyNoticed } from './notify.ts';
+import { showOlderBackups } from './older.ts';
+import { storeForMembers, storeSealKeys } from './secret.ts';
+
+/** The flags of `seal-key load`. `--cluster` is taken: it is a global flag of kubectl. */
+interface LoadFlags {
+  readonly for?: string;
+  readonly add?: boolean;
+}
+
+/** `kubectl openbao seal-key load`. */
+export function sealKeyLoadCommand({ connect, output, log, signal }: Context): Command {
+  return new Command('load')
+    .description('put the seal keys into their Secret, from a file or a running member')
+    .argument('[FILE]', 'the file of seal-key save; without it, the keys are taken from a running member')
+    .option(
+      '--for <cluster>',
+      'name of the OpenBaoCluster; default: the name in the file, or the only cluster',
+    )
+    .option('--add', 'keep the current key, and add those of the file for a restore from another cluster')
+    .addHelpText(
+      'after',
+      helpText({
+        details:
+          'Also works before the OpenBaoCluster exists. Refuses keys that do not open the data, and keeps every key that is in the Secret already.',
+        examples: [
+          {
+            comment: 'The Secret is deleted, and a member still runs',
+            command: 'kubectl openbao seal-key load',
+          },
+          {
+            comment: 'Give a saved key to a cluster with another name',
+            command: 'kubectl openbao seal-key load bao-seal-key.yaml --for copy',
+          },
+        ],
+      }),
+    )
+    .action(async (path: string | undefined, flags: LoadFlags) => {
+      const file = path === undefined ? undefined : { ...readSealKeyFile(path), source: path };
+      const access = await connect('change');
+      const readMember = memberKeyReader(access, signal);
+      const state = await readSealKeyState(access, await findKeyOwner(access, flags.for, file), readMember);
+      const loaded = await loadSealKeys(access, state, file ?? readMember, flags.add === true).catch(
+        async (error: unknown) => {
+          if (file && error instanceof KeyLacking)
+            await showOlderBackups(access, state, inKnownEncoding(state, file), { log, signal });
+          throw error;
+        },
+      );
+      for (const warning of loaded.warnings) log(`warning: ${warning}`);
+      output(loaded, () => describeLoad(loaded, state, (command) => kubectlCommand(access, command)));
+      if (state.cluster !== undefined && !(await untilKeyNoticed(access, state.cluster, signal)))
+        log(
+          'warning: the status of the cluster still reports a missing seal key: see kubectl openbao status',
+        );
+    });
+}
+
+/**
+ * The cluster that a load is for.
+ * @throws {Failure} `config` if that is not clear
+ */
+export async function findKeyOwner(
+  access: Pick<Access, 'client' | 'namespace'>,
+  given: string | undefined,
+  file: Pick<SealKeyFile, 'name'> | undefined,
+): Promise<KeyOwner> {
+  if (given !== undefined && !/^[a-z]([-a-z0-9]*[a-z0-9])?$/.test(given))
+    throw new Failure('config', '--for: is not the name of an OpenBaoCluster');
+  const clusters = await listClusters(access, access.namespace).catch((error: unknown) => {
+    // The operator may be installed later.
+    if (error instanceof Failure && isRefusal(error.cause, 'NotFound')) return [];
+    throw error;
+  });
+  const names = clusters.map(({ metadata }) => metadata.name);
+  const name = given ?? impliedName(names, file?.name?.match(/^(.+)-unseal-key$/)?.[1], access.namespace);
+  return { name, cluster: clusters.find(({ metadata }) => metadata.name === name) };
+}
+
+function impliedName(names: readonly string[], inFile: string | undefined, namespace: string): string {
+  const [only, ...others] = names;
+  if (inFile !== undefined && (only === undefined || names.includes(inFile))) return inFile;
+  if (inFile === undefined && only !== undefined && others.length === 0) return only;
+  const has = `the namespace ${namespace} has ${only === undefined ? 'no OpenBaoCluster' : names.join(', ')}`;
+  const message = inFile === undefined ? has : `the file is of the cluster ${inFile}, but ${has}`;
+  throw new Failure('config', message, {
+    hint: 'Name the cluster that gets the key with --for; it need not exist yet. Or choose another --namespace.',
+  });
+}
+
+/**
+ * Puts keys into the Secret of a cluster, and notifies the operator.
+ * @param from the keys of a file, or a reader for those of the members
+ * @throws {Failure} `config` if they are not the right ones
+ */
+export async function loadSealKeys(
+  { client }: Pick<Access, 'client'>,
+  state: SealKeyState,
+  from: FoundKeys | ReadMemberKeys,
+  onlyAdd = false,
+): Promise<LoadedKeys> {
+  const { names, secret, cluster, needed } = state;
+  if (secret === undefined) {
+    throw new Failure('kubernetes-refused', `you may not read Secret ${names.unsealKey}`, {
+      hint: `Ask for the role edit in the namespace ${names.namespace}.`,
+    });
+  }
+  if (onlyAdd && typeof from === 'function') throw new Failure('config', '--add: needs a file');
+  const hint = 'Name your copy of the key: kubectl openbao seal-key load FILE.';
+  const found =
+    typeof from === 'function'
+      ? (keysOfSecret(state) ?? (await keysOfMember(state, from, hint)))
+      : inKnownEncoding(state, from);
+  const { keys, isChanged } = await storeFound(client, state, found, onlyAdd);
+  if (cluster !== undefined) await notifyOperator({ client }, cluster, LOADED).catch(leaveToResync);
+  return {
+    ...{ secret: names.unsealKey, source: found.source, changed: isChanged },
+    ...{ keyIds: idsIn(keys), verified: needed.length > 0 && lacking(needed, keys).length === 0 },
+    replacedKeyId: replacedIn(state, keys),
+    unsavedKeyId: typeof from === 'function' ? undefined : lacking([digestOf(keys.key)], found.keys)[0],
+    warnings: managerWarnings(state, isChanged),
+  };
+}
+
+async function storeFound(
+  client: Access['client'],
+  state: SealKeyState,
+  found: FoundKeys,
+  onlyAdd: boolean,
+): ReturnType<typeof storeSealKeys> {
+  const { names } = state;
+  const secret = state.secret ?? undefined;
+  // A managed Secret has a source, which would bring its key back.
+  const isOwn = secret !== undefined && managerOf(secret.metadata) === undefined;
+  const saved = isOwn ? keysAfterEmptyReturn(state, found, onlyAdd) : undefined;
+  const stored = await storeSealKeys(client, names, secret, saved ?? keysAfterLoad(state, found, onlyAdd));
+  if (saved !== undefined) await storeForMembers(client, names, stored.keys);
+  return stored;
+}
+
+function managerWarnings({ secret, names }: SealKeyState, isChanged: boolean): string[] {
+  const manager = secret && isChanged ? managerOf(secret.metadata) : undefined;
+  if (manager === undefined) return [];
+  return [`Secret ${names.unsealKey} is managed by ${manager}, which may undo this: correct its source too`];
+}
+
+function replacedIn({ secret }: SealKeyState, keys: KeyEntries): string | undefined {
+  const { key } = keysInData(secret?.data);
+  return key === undefined || key.equals(keys.key) ? undefined : digestOf(key);
+}
+
+/** The operator also finds the key at its next resync. */
+function leaveToResync(error: unknown): void {
+  if (!isRefusal(error, 'Forbidden', 'NotFound')) throw error;
+}

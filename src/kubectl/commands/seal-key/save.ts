@@ -1,0 +1,122 @@
+import type { Command } from 'commander';
+import { formatSealKeyFile, keysInData, type KeyEntries } from '../../../seal-keys/key-file.ts';
+import { digestOf } from '../../../base/digest.ts';
+import { helpText } from '../../../base/help.ts';
+import { writeNewFile } from '../../../base/new-file.ts';
+import { nextKeyName } from '../../../seal-keys/rotation.ts';
+import type { Access, Reader } from '../../connection/access.ts';
+import {
+  describeKeys,
+  idsIn,
+  keysOfBackups,
+  keysOfMember,
+  keysOfSecret,
+  lacking,
+  withRetired,
+  type SomeKeys,
+} from '../../diagnosis/seal-key-sources.ts';
+import { wrap } from '../../render/text.ts';
+import { findCluster } from '../../state/find-cluster.ts';
+import { readSecretIfAllowed } from '../../state/if-allowed.ts';
+import { memberKeyReader, type ReadMemberKeys } from '../../state/member-keys.ts';
+import {
+  configuredIds,
+  previousEntry,
+  readSealKeyState,
+  type SealKeyState,
+} from '../../state/seal-key-state.ts';
+import { clusterCommand, type Context } from '../context.ts';
+
+/** `kubectl openbao seal-key save`. */
+export function sealKeySaveCommand({ connect, output, log, signal }: Context): Command {
+  return clusterCommand('save', 'write all seal keys to a new file')
+    .requiredOption('--file <path>', 'the file to create; an existing one is never overwritten')
+    .addHelpText(
+      'after',
+      helpText({
+        details:
+          'Takes the keys from their Secret, or from a running member if that is gone or wrong. The file is a manifest of the Secret. Keep it outside of Kubernetes, and apart from the backups.',
+        examples: [
+          { comment: 'Save the seal key', command: 'kubectl openbao seal-key save --file bao-seal-key.yaml' },
+        ],
+      }),
+    )
+    .action(async (name: string | undefined, { file }: { readonly file: string }) => {
+      const access = await connect('read');
+      const cluster = await findCluster(access, name);
+      const readMember = memberKeyReader(access, signal);
+      const state = await readSealKeyState(access, { name: cluster.metadata.name, cluster }, readMember);
+      const { warnings, summary, ...result } = await saveSealKeys(access, state, readMember, file);
+      for (const warning of warnings) log(`warning: ${warning}`);
+      output({ ...result, warnings }, () => wrap(summary, 0));
+    });
+}
+
+/** The result of {@link saveSealKeys}. It has no key. */
+export interface SavedKeys {
+  readonly file: string;
+  readonly source: string;
+  /** The current key first. */
+  readonly keyIds: readonly string[];
+  /** Whether it is known that the data needs these keys. */
+  readonly verified: boolean;
+  readonly warnings: readonly string[];
+  readonly summary: string;
+}
+
+/**
+ * Writes the key file of a cluster.
+ * @throws {Failure} `config` if the file exists, or the keys that the data needs cannot be found
+ */
+export async function saveSealKeys(
+  { client }: Pick<Access<Reader>, 'client'>,
+  state: SealKeyState,
+  readMember: ReadMemberKeys,
+  file: string,
+): Promise<SavedKeys> {
+  const { names, secret, needed, hasData } = state;
+  const hint = hasData
+    ? 'No file was written. Restart no member, and keep every earlier copy of the key.'
+    : 'The cluster has no key yet: see kubectl openbao status.';
+  const { keys: found, source } = keysOfSecret(state) ?? (await keysOfMember(state, readMember, hint));
+  const next = await readSecretIfAllowed(client, { namespace: names.namespace, name: nextKeyName(names) });
+  const requested = keysInData(next?.data);
+  const keys = withRetired(withRequested(found, requested), keysInData(secret?.data), requested);
+  writeNewFile(file, formatSealKeyFile(names.unsealKey, keys));
+  const warnings = [
+    ...warningsOn(state, keys),
+    ...(secret !== undefined && keysOfSecret(state) === undefined
+      ? [`Secret ${names.unsealKey} is gone or wrong. Restart no member before you have run seal-key load`]
+      : []),
+    ...(next ? ['the key is being rotated: save it again when that has ended'] : []),
+  ];
+  return {
+    ...{ file, source, keyIds: idsIn(keys), verified: needed.length > 0, warnings },
+    summary: `Saved ${describeKeys(keys)} from ${source} in ${file}. Keep this file outside of Kubernetes, and apart from the backups.`,
+  };
+}
+
+/** The key of a pending rotation becomes the current one. Otherwise loading the file later would rotate back to the old key. */
+function withRequested(found: KeyEntries, requested: SomeKeys): KeyEntries {
+  const { key } = requested;
+  if (key === undefined) return found;
+  const isPending =
+    lacking([digestOf(key)], found).length > 0 && lacking(idsIn(found), requested).length === 0;
+  return isPending ? withRetired({ ...requested, key }, found) : found;
+}
+
+function warningsOn(state: SealKeyState, keys: SomeKeys & { readonly key: Buffer }): string[] {
+  const { spec, needed, hasData } = state;
+  const older = lacking(keysOfBackups(state), keys).filter((id) => !configuredIds(spec).includes(id));
+  const isPreviousElsewhere =
+    spec?.unseal.config?.previous_key_id !== undefined && !((previousEntry(spec) ?? '') in keys);
+  return [
+    hasData &&
+      needed.length === 0 &&
+      `nothing confirms that the data needs the key ${digestOf(keys.key)}: keep earlier files too`,
+    older.length > 0 &&
+      `backups also need the key ${older.join(' and ')}, which the cluster does not have: keep its file too`,
+    isPreviousElsewhere &&
+      'the previous key of spec.unseal.config is not in the Secret: keep a copy of it too',
+  ].filter((warning) => warning !== false);
+}

@@ -1,0 +1,101 @@
+import { isDeepStrictEqual } from 'node:util';
+import { dataOfKeys, isSealKey, keysInData, type KeyEntries } from '../../../seal-keys/key-file.ts';
+import { digestOf } from '../../../base/digest.ts';
+import type { KubeClient } from '../../../kube/client.ts';
+import { isRefusal } from '../../../kube/failure.ts';
+import { Secret } from '../../../kube/kinds.ts';
+import type { Ref, Stored } from '../../../kube/object.ts';
+import { KEPT, labelsOf, type ClusterNames } from '../../../model/names.ts';
+import { nextKeyName } from '../../../seal-keys/rotation.ts';
+import { LOADED } from '../../../seal-keys/keys.ts';
+import { withRetired } from '../../diagnosis/seal-key-sources.ts';
+import { managerOf } from '../../state/secret-manager.ts';
+
+type Client = Pick<KubeClient, 'get' | 'create' | 'replace' | 'delete'>;
+type Data = Readonly<Record<string, string>>;
+
+/** The Secret that has all keys while an immutable one is replaced. */
+function asideName({ unsealKey }: Pick<ClusterNames, 'unsealKey'>): string {
+  return `${unsealKey}-aside`;
+}
+
+/**
+ * Writes the seal keys into their Secret. After each step, every key is in a Secret, and a repeated call completes the work. It takes no
+ * signal: Ctrl-C should not stop it between two steps.
+ * @param before the Secret from which the keys were planned. It fails if that has changed
+ * @returns the keys of the Secret, and whether they have changed
+ */
+export async function storeSealKeys(
+  client: Client,
+  names: ClusterNames,
+  before: Stored<Secret> | undefined,
+  planned: KeyEntries,
+): Promise<{ readonly keys: KeyEntries; readonly isChanged: boolean }> {
+  const ref = { namespace: names.namespace, name: asideName(names) };
+  let aside = await client.get(Secret, ref);
+  const keys = withRetired(planned, keysInData(aside?.data));
+  const present = { ...before?.data };
+  const data = dataWith(keys, { ...aside?.data, ...present });
+  const isChanged = !isDeepStrictEqual(present, data);
+  if (isChanged && before?.immutable === true) {
+    aside = await setAside(client, ref, aside, data);
+    await client.delete(Secret, before.metadata, { uid: before.metadata.uid });
+  }
+  if (isChanged || needsFreezing(before)) await write(client, names, before, data);
+  if (aside !== undefined) await client.delete(Secret, ref, { uid: aside.metadata.uid });
+  return { keys, isChanged };
+}
+
+/**
+ * Stores the keys under the name that members mount during a rotation, since a kubelet keeps serving a replaced immutable Secret. The
+ * operator deletes it afterwards.
+ */
+export async function storeForMembers(client: Client, names: ClusterNames, keys: KeyEntries): Promise<void> {
+  const { namespace, cluster } = names;
+  const metadata = { namespace, name: nextKeyName(names), labels: labelsOf(cluster, 'server') };
+  await client.create(Secret, { metadata, data: dataOfKeys(keys) }).catch((error: unknown) => {
+    if (!isRefusal(error, 'AlreadyExists')) throw error;
+  });
+}
+
+/** Applying an earlier file overwrites a mutable Secret, in the running members too. A managed one has to follow its source. */
+function needsFreezing(secret: Stored<Secret> | undefined): boolean {
+  return secret !== undefined && secret.immutable !== true && managerOf(secret.metadata) === undefined;
+}
+
+function setAside(
+  client: Client,
+  ref: Ref,
+  aside: Stored<Secret> | undefined,
+  data: Data,
+): Promise<Stored<Secret>> {
+  if (aside !== undefined) return client.replace(Secret, { ...aside, data });
+  return client.create(Secret, { metadata: { ...ref, annotations: KEPT }, data });
+}
+
+/** An entry that is no valid key may be a damaged copy of one, so it is kept too. */
+function dataWith(keys: KeyEntries, earlier: Data): Data {
+  const kept = Object.entries(earlier).flatMap(([name, value]) => {
+    const bytes = Buffer.from(value, 'base64');
+    if (!(name in keys)) return isSealKey(bytes) ? [] : [[name, value] as const];
+    return isSealKey(bytes) || value === '' ? [] : [[`invalid-${digestOf(bytes)}`, value] as const];
+  });
+  return { ...Object.fromEntries(kept), ...dataOfKeys(keys) };
+}
+
+function write(
+  client: Client,
+  { namespace, cluster, unsealKey: name }: ClusterNames,
+  before: Stored<Secret> | undefined,
+  data: Data,
+): Promise<unknown> {
+  if (before !== undefined && before.immutable !== true)
+    return client.replace(Secret, { ...before, data, ...(needsFreezing(before) && { immutable: true }) });
+  const { labels, annotations, ownerReferences } = before?.metadata ?? {
+    labels: labelsOf(cluster, 'server'),
+    annotations: { ...KEPT, [LOADED]: new Date().toISOString() },
+  };
+  const metadata = { namespace, name, labels, annotations, ownerReferences };
+  // Like the operator's own, so that applying an earlier file cannot overwrite the key.
+  return client.create(Secret, { metadata, immutable: true, data });
+}
