@@ -1,3 +1,5 @@
+import type { Words } from './words.ts';
+
 /**
  * Every way in which a run can fail, with the exit code of the process.
  *
@@ -73,7 +75,11 @@ export type FailureCode = keyof typeof FAILURES;
 /** Optional details of a {@link Failure}. */
 export interface FailureDetails {
   /** The fix, as a sentence. */
-  readonly hint?: string | undefined;
+  readonly hint?: Words | undefined;
+  /** Tells failures with the same code apart, for callers that act on the difference. The module that throws it exports the name. */
+  readonly reason?: string | undefined;
+  /** The status of the response that is the failure. */
+  readonly httpStatus?: number | undefined;
   /** The error that led to this one. */
   readonly cause?: unknown;
 }
@@ -81,17 +87,33 @@ export interface FailureDetails {
 /**
  * The one error that this project throws on purpose.
  *
- * `message` names what failed and why, with the field or the address; `hint` names the fix.
+ * `words` name what failed and why, with the setting or the address; `hintWords` name the fix. Build other texts from these.
+ * `message` and `hint` are the same, worded for Kubernetes. Code acts on `code`, `reason` and `httpStatus`, never on a text.
  */
 export class Failure extends Error {
   override readonly name = 'Failure';
   readonly code: FailureCode;
+  readonly reason: string | undefined;
+  readonly httpStatus: number | undefined;
+  readonly words: Words;
+  readonly hintWords: Words | undefined;
   readonly hint: string | undefined;
 
-  constructor(code: FailureCode, message: string, details: FailureDetails = {}) {
-    super(message, 'cause' in details ? { cause: details.cause } : undefined);
+  constructor(code: FailureCode, message: Words, details: FailureDetails = {}) {
+    super(String(message), 'cause' in details ? { cause: details.cause } : undefined);
     this.code = code;
-    this.hint = details.hint;
+    this.reason = details.reason;
+    this.httpStatus = details.httpStatus;
+    this.words = message;
+    this.hintWords = details.hint;
+    this.hint = details.hint?.toString();
+  }
+
+  /** A plain failure with the same content, except for `changes`. */
+  with(changes: FailureDetails & { readonly code?: FailureCode; readonly message?: Words }): Failure {
+    const { code = this.code, message = this.words, ...details } = changes;
+    const { reason, httpStatus, hintWords: hint, cause } = this;
+    return new Failure(code, message, { reason, httpStatus, hint, cause, ...details });
   }
 
   /** The exit code that a process ends with for this failure. */

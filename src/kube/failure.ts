@@ -26,7 +26,7 @@ export interface Status {
 
 /** A request that the API server refused or did not respond to. */
 export class KubeFailure extends Failure {
-  readonly reason: Reason;
+  override readonly reason: Reason;
   /** HTTP status; 0 without a response. */
   readonly status: number;
   /** Whether the same request may succeed a little later. */

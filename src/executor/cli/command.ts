@@ -5,6 +5,7 @@ import type { SettingName } from '../../api/settings.ts';
 import { TARGET_SETTINGS } from '../../api/target-settings.ts';
 import type { Failure } from '../../base/failure.ts';
 import type { Example } from '../../base/help.ts';
+import type { Words } from '../../base/words.ts';
 import type { GivenFlags, RunSettings } from '../config/settings.ts';
 
 /** A switch or value that belongs to one command alone. */
@@ -33,7 +34,7 @@ export interface CommandInput {
   readonly version: string;
   readonly now: () => Date;
   /** Shows a line to people during the work. */
-  readonly log: (line: string) => void;
+  readonly log: (line: Words) => void;
   /** Shows a line only with `--verbose`. */
   readonly debug?: (line: string) => void;
   /** Shows how many bytes were transferred, and a percentage if the total is known. */
@@ -46,9 +47,9 @@ export interface CommandResult {
   /** The report as data; what matters most comes first, since it may be cut to fit a termination message. */
   readonly data: ReportedResult;
   /** The same for people. */
-  readonly text: string;
+  readonly text: Words;
   /** What `--quiet` prints instead; the default is `text`. */
-  readonly brief?: string;
+  readonly brief?: Words;
   /** Set when the command did its work but something else failed: it decides the exit code. */
   readonly failure?: Failure;
 }

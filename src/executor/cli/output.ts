@@ -3,6 +3,7 @@ import type { Settings } from '../../api/settings.ts';
 import { highlight } from '../../base/colour.ts';
 import { Failure, labelOf, Notice } from '../../base/failure.ts';
 import { causesOf, isWarning } from '../../base/verbose.ts';
+import { KUBERNETES, render, type Words } from '../../base/words.ts';
 import type { CommandResult } from './command.ts';
 import { withFlagWording } from './flag-wording.ts';
 import { Progress } from './progress.ts';
@@ -30,8 +31,8 @@ export class Output {
   }
 
   /** Shows a line; with `--quiet` only a warning. */
-  readonly log = (line: string): void => {
-    if (!this.#isQuiet || isWarning(line)) this.#progress.line(this.#reword(line));
+  readonly log = (line: Words): void => {
+    if (!this.#isQuiet || isWarning(String(line))) this.#progress.line(this.#reword(line));
   };
 
   /** Shows a line only with `--verbose`. */
@@ -46,7 +47,7 @@ export class Output {
 
   /** The failure in the words that fit this run. */
   reworded(failure: Failure): Failure {
-    const { code, message, hint, cause } = failure;
+    const { code, words: message, hintWords: hint, cause } = failure;
     const Kind = failure instanceof Notice ? Notice : Failure;
     return new Kind(code, this.#reword(message), { cause, ...(hint && { hint: this.#reword(hint) }) });
   }
@@ -69,12 +70,13 @@ export class Output {
   #printText(command: string, { text, brief = text }: CommandResult): void {
     if (this.#isQuiet && brief === '') return;
     const chosen = this.#isQuiet ? brief : text;
-    const shown = PRINTS_DATA.has(command) ? chosen : highlight(this.#reword(chosen), this.#stdout);
+    const shown = PRINTS_DATA.has(command) ? String(chosen) : highlight(this.#reword(chosen), this.#stdout);
     this.#stdout.write(`${shown}\n`);
   }
 
   /** Only the Jobs of the operator have a name. */
-  #reword(text: string): string {
-    return this.#settings.jobName === undefined ? withFlagWording(text) : text;
+  #reword(text: Words): string {
+    if (this.#settings.jobName !== undefined) return String(text);
+    return withFlagWording(render(text, { ...KUBERNETES, place: 'machine' }));
   }
 }

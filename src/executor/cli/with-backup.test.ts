@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
-import { clusterPrefix, manifestKey } from '../../snapshot/keys.ts';
-import { pack, snapshotFiles, sumsOf, type PlainFile } from '../../snapshot/testing/generate.ts';
+import { clusterPrefix, manifestKey } from '../../archive/keys.ts';
+import { pack, snapshotFiles, sumsOf, type PlainFile } from '../../archive/testing/generate.ts';
 import type { Command, CommandInput, CommandResult } from './command.ts';
 import { listCommand } from './commands/list.ts';
 import { verifyCommand } from './commands/verify.ts';
@@ -126,7 +126,7 @@ test.each([
       options: { withoutManifest: true },
     });
     expect(data.verified).toMatchObject({ sealKeyId: 'k2', rootSealKeyId });
-    expect(text.includes('Every server needs both')).toBe(rootSealKeyId !== undefined);
+    expect(String(text).includes('Every server needs both')).toBe(rootSealKeyId !== undefined);
   },
 );
 
@@ -152,6 +152,8 @@ test('an older backup that is offered for a damaged one comes with a warning if 
   });
   writeFileSync(join(bucket, 'main', newest.key), Buffer.from(snapshot).fill(0, 100, 120));
   const lines: string[] = [];
-  await expect(run(verifyCommand, { log: (line) => void lines.push(line) })).rejects.toThrow(newest.key);
+  await expect(run(verifyCommand, { log: (line) => void lines.push(String(line)) })).rejects.toThrow(
+    newest.key,
+  );
   expect(lines.join('\n')).toContain(`main/${old.key} may have data that was discarded`);
 });

@@ -1,0 +1,108 @@
+/**
+ * Text that is not worded yet. Code that finds a problem does not know who reads about it: a setting is a field to somebody with an
+ * OpenBaoCluster, and a flag, a variable or a key of a file to others. So it states the parts, and a program words them once, at its edge.
+ */
+
+/** A setting, by its field of an OpenBaoCluster or, if it has none, by its flag without the dashes. */
+export type SettingRef = { readonly field: string } | { readonly flag: string };
+
+/** Why a part of a text stands out. */
+export type Tone = 'good' | 'warning' | 'bad' | 'heading';
+
+type Part =
+  | string
+  | { readonly setting: SettingRef }
+  | { readonly kubernetes: Words; readonly machine: Words }
+  | { readonly tone: Tone; readonly text: Words };
+
+/** Text with parts that depend on its reader. As a string it is worded for Kubernetes, without colours. */
+export class Phrase {
+  readonly parts: readonly Part[];
+
+  constructor(parts: readonly Part[]) {
+    this.parts = parts;
+  }
+
+  /** The text for Kubernetes. */
+  toString(): string {
+    return render(this, KUBERNETES);
+  }
+}
+
+/** Text for people. A plain string is the same for every reader. */
+export type Words = string | Phrase;
+
+/** Who reads a text. */
+export interface Reader {
+  /** Whether the reader has an OpenBaoCluster, or runs the executor on a machine. */
+  readonly place: 'kubernetes' | 'machine';
+  /** What the reader calls a setting. */
+  readonly nameOf: (setting: SettingRef) => string;
+  /** Makes a part stand out; without it, none does. */
+  readonly style?: ((tone: Tone, text: string) => string) | undefined;
+}
+
+/** Somebody who reads a status, or the log of a Job. */
+export const KUBERNETES: Reader = {
+  place: 'kubernetes',
+  nameOf: (setting) => ('field' in setting ? setting.field : `--${setting.flag}`),
+};
+
+/** A template literal that keeps the parts of its values. */
+export function words(literals: TemplateStringsArray, ...values: readonly (Words | number)[]): Words {
+  return joinWords(literals.flatMap((literal, index) => [literal, values[index] ?? '']));
+}
+
+/** Like `join` of an array. The result is a plain string if all pieces are. */
+export function joinWords(pieces: readonly (Words | number)[], separator = ''): Words {
+  if (!pieces.some((piece) => piece instanceof Phrase)) return pieces.map(String).join(separator);
+  const partsOf = (piece: Words | number): readonly Part[] =>
+    piece instanceof Phrase ? piece.parts : [String(piece)];
+  return new Phrase(pieces.flatMap((piece, index) => [index === 0 ? '' : separator, ...partsOf(piece)]));
+}
+
+/** The name of the setting that is this field of an OpenBaoCluster, such as `spec.backup.target.bucket`. */
+export function field(path: string): Phrase {
+  return new Phrase([{ setting: { field: path } }]);
+}
+
+/** The name of the setting with this flag, which is given without its dashes. */
+export function flag(name: string): Phrase {
+  return new Phrase([{ setting: { flag: name } }]);
+}
+
+/** Text that differs in more than a name. */
+export function byPlace({ kubernetes = '', machine = '' }: Partial<Record<Reader['place'], Words>>): Phrase {
+  return new Phrase([{ kubernetes, machine }]);
+}
+
+/** Text that stands out on a terminal. */
+export function toned(tone: Tone, text: Words): Phrase {
+  return new Phrase([{ tone, text }]);
+}
+
+/** A line of a log that `--quiet` still shows. */
+export function warning(text: Words): Words {
+  return words`${toned('warning', 'warning:')} ${text}`;
+}
+
+/** Whether a part of the text is a warning, or worse. */
+export function isAlarming(text: Words): boolean {
+  if (!(text instanceof Phrase)) return false;
+  return text.parts.some(
+    (part) => typeof part !== 'string' && 'tone' in part && (part.tone === 'warning' || part.tone === 'bad'),
+  );
+}
+
+/** Words a text for its reader. */
+export function render(text: Words, reader: Reader): string {
+  if (!(text instanceof Phrase)) return text;
+  const worded = text.parts.map((part) => {
+    if (typeof part === 'string') return part;
+    if ('setting' in part) return reader.nameOf(part.setting);
+    if (!('tone' in part)) return render(part[reader.place], reader);
+    const inner = render(part.text, reader);
+    return reader.style?.(part.tone, inner) ?? inner;
+  });
+  return worded.join('');
+}
