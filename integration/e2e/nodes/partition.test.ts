@@ -17,6 +17,7 @@ test.each([
     await workers.cutOff(node, what);
     await scene().writer.untilSteady();
     const status = await scene().untilStatus(new RegExp(`${pod}: ${report}`));
+    expect(status).not.toContain('--force');
     const facts = { status, secondsUntilReported: secondsSince(cut) };
     expect(await scene().measure(`the leader is cut off ${from}`, cut, facts)).toMatchObject({ lost: [] });
     expect(await terminal.type('kubectl openbao backup --wait')).toEqual(succeeds());

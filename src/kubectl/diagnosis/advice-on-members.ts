@@ -29,7 +29,7 @@ export function adviceOnMembers(members: readonly Member[], subject: Subject, no
 
 /** Kubernetes never replaces the pod of a silent node by itself: its OpenBao may still run, and use the volume. */
 function adviceOnAbsent(member: Member, { kubectl }: Subject): Advice {
-  const { pod, node = '', nodeLost } = member;
+  const { pod, node = '', nodeLost, leaving } = member;
   const what = `${pod}: ${absenceOf(member) ?? ''}`;
   if (nodeLost !== true) {
     const says = `${what}, and should be gone by now. A finalizer of the pod holds it, or its node does not respond`;
@@ -41,9 +41,16 @@ function adviceOnAbsent(member: Member, { kubectl }: Subject): Advice {
       ],
     };
   }
+  const returns = `${what}. The member returns with its node`;
+  const look = kubectl(`get node ${node}`);
+  if (!leaving)
+    return {
+      says: `${returns}. It may still run behind a network fault, so leave its pod`,
+      commands: [look],
+    };
   return {
-    says: `${what}. The member returns with its node. To start it elsewhere, first make sure that the node is off`,
-    commands: [kubectl(`get node ${node}`), kubectl(`delete pod ${pod} --force`)],
+    says: `${returns}. To start it elsewhere, run the last command, but only once you know that the node is off and stays off: behind a network fault the member still runs`,
+    commands: [look, kubectl(`delete pod ${pod} --force`)],
   };
 }
 

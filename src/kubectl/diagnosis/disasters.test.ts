@@ -255,16 +255,20 @@ test('a member that a finalizer holds is Terminating, and not sealed', () => {
   expect(text).not.toMatch(/\bsealed|delete pod/);
 });
 
-test('a member on a silent node is reported with that node', () => {
-  const conditions = [
-    { type: 'Ready', status: 'False' },
-    { type: 'ContainersReady', status: 'True' },
-  ];
-  expect(withBrokenPod({}, conditions)).toMatch(
-    /: node n1 does not respond.*node is off.*delete pod prod-\d --force/,
-  );
-  expect(withBrokenPod({ deletionTimestamp: ago(1) }, conditions)).toContain(
-    ': Terminating, node n1 does not',
+const ON_SILENT_NODE = [
+  { type: 'Ready', status: 'False' },
+  { type: 'ContainersReady', status: 'True' },
+];
+
+test('a member on a silent node is reported with that node, and is not deleted: it may still run', () => {
+  const text = withBrokenPod({}, ON_SILENT_NODE);
+  expect(text).toMatch(/: node n1 does not respond.*network fault.*kubectl get node n1/);
+  expect(text).not.toContain('delete pod');
+});
+
+test('a member that is Terminating on a silent node may be deleted once the node is known to be off', () => {
+  expect(withBrokenPod({ deletionTimestamp: ago(1) }, ON_SILENT_NODE)).toMatch(
+    /: Terminating, node n1 does not respond.*know that the node is off.*delete pod prod-\d --force/,
   );
 });
 
