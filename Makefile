@@ -56,17 +56,17 @@ conformance: $(PACKAGES) ## Runs all tests, and holds every promise to them; CHA
 
 .PHONY: responses
 responses: $(PACKAGES) ## Records the responses of an OpenBao for unit tests: OPENBAO_IMAGE=openbao/openbao:2.6.2
-	node scripts/record-responses.ts --source '$(SOURCE)'
+	node integration/responses/record.ts --source '$(SOURCE)'
 
 .PHONY: demo quickstart bench bench-scale
 demo: $(PACKAGES) ## In Kubernetes: installs a cluster, backs it up, loses it, and brings it back
 	$(WITH_OPENBAO) scripts/demo.ts
 quickstart: $(PACKAGES) ## Backs up a real OpenBao, and restores the backup into a fresh one
-	$(WITH_OPENBAO) scripts/quickstart.ts
+	$(WITH_OPENBAO) integration/quickstart.ts
 bench: images ## Measures backups against curl reading the same snapshot
-	$(WITH_OPENBAO) scripts/bench/bench.ts
+	$(WITH_OPENBAO) integration/bench/bench.ts
 bench-scale: $(PACKAGES) ## Measures one operator with 400 clusters in 200 namespaces
-	$(WITH_OPENBAO) scripts/bench/scale.ts
+	$(WITH_OPENBAO) integration/bench/scale.ts
 
 .PHONY: images nightly-image engine engine-stop
 images: $(PACKAGES) ## Pulls or builds the images of the test servers

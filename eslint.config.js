@@ -107,6 +107,23 @@ const layerWalls = (room, layers) =>
 const walls = [
   ...Object.keys(ROOMS).map((room) => wall([`src/${room}/**/*.ts`], roomWall(room))),
   ...Object.entries(LAYERS).flatMap(([room, layers]) => layerWalls(room, layers)),
+  // The tree imports one way too: src/, emulators/, scripts/, integration/.
+  {
+    files: ['scripts/**/*.ts', 'emulators/**/*.ts'],
+    rules: {
+      'no-restricted-imports': [
+        'error',
+        {
+          patterns: [
+            {
+              regex: '^(\\.\\./)+integration/',
+              message: 'What needs the servers of tests belongs in integration/.',
+            },
+          ],
+        },
+      ],
+    },
+  },
   {
     files: ['src/**/*.ts'],
     ignores: ['src/simulation/**', '**/*.test.ts', '**/testing/*.ts'],

@@ -4,7 +4,7 @@ import { Network, type StartedTestContainer } from 'testcontainers';
 import { IMAGES } from '../emulators/images.ts';
 import { serversThrough } from '../src/kubectl/rescue/servers.ts';
 import { PATHS } from '../src/model/server-pod.ts';
-import { authority } from './servers/certificates.ts';
+import { authority } from '../src/base/testing/certificates.ts';
 import { container, copies, publishedAddress } from './servers/container.ts';
 import { serviceAccount, tokenIssuer } from './servers/identities.ts';
 import { OpenBaoClient, STATES } from './servers/openbao-client.ts';

@@ -4,7 +4,7 @@
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { removeOrphans } from '../integration/servers/orphans.ts';
+import { removeOrphans } from './orphans.ts';
 import { clearCache } from './cache.ts';
 import { ensureEngine, findEngine, privateEngine } from './engine.ts';
 import { deleteClusters, hasClusters } from './kind/cluster.ts';

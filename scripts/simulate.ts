@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
-import { RELEASES } from '../integration/released/releases.ts';
-import { ReleasedSource } from '../integration/released/source.ts';
+import { RELEASES } from './release/earlier-releases.ts';
+import { ReleasedSource } from './release/earlier-source.ts';
 import { parseDuration } from '../src/base/units.ts';
 import { STEP_KINDS } from '../src/simulation/history/history.ts';
 import { bundleAll, type Bundles } from '../src/simulation/programs/programs.ts';

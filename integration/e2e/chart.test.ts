@@ -10,8 +10,8 @@ import { selectorOf } from '../../src/model/names.ts';
 import type { ClusterRole, Pod } from '../../src/kube/kinds.ts';
 import type { KubeObject } from '../../src/kube/object.ts';
 import { parsed } from '../chart/manifests.ts';
-import { RELEASES } from '../released/releases.ts';
-import { ReleasedSource } from '../released/source.ts';
+import { RELEASES } from '../../scripts/release/earlier-releases.ts';
+import { ReleasedSource } from '../../scripts/release/earlier-source.ts';
 
 const CHART = join(import.meta.dirname, '../../chart');
 const PROMETHEUS = ['ServiceMonitor', 'PrometheusRule'];

@@ -1,6 +1,6 @@
 /** On the bundle: its chunks load the libraries in another way than the source does. */
 import { expect, test } from '@jest/globals';
-import { authority } from '../servers/certificates.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';

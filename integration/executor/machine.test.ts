@@ -8,7 +8,7 @@ import { run } from '../../scripts/run.ts';
 import { FaultProxy } from '../faults/proxy.ts';
 import { throttle } from '../faults/body-faults.ts';
 import { PrometheusServer } from '../monitoring/prometheus.ts';
-import { authority } from '../servers/certificates.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { Machines } from '../servers/machines.ts';
 import { until } from '../servers/until.ts';

@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import { afterEach, expect, test } from '@jest/globals';
-import { authority } from '../servers/certificates.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { send, type HttpResponse } from '../servers/http.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';

@@ -5,7 +5,7 @@ import { stepToLead, stepToLeave, takeStep, type RaftStep } from '../../src/cont
 import { findLeader } from '../../src/openbao/leader.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../src/openbao/snapshot.ts';
-import { authority } from '../servers/certificates.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';

@@ -4,7 +4,7 @@ import { decodeJwt } from 'jose';
 import { login, withLogin, type Credentials, type Session } from '../../src/openbao/login.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../src/openbao/snapshot.ts';
-import { authority } from '../servers/certificates.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { serveContainers } from '../servers/discovery.ts';
 import { serviceAccount, tokenIssuer } from '../servers/identities.ts';
 import { BACKUP_ACCOUNT } from '../servers/openbao-config.ts';

@@ -5,7 +5,7 @@ import { describe, expect, test } from '@jest/globals';
 import { responseTo, Connection } from '../../src/openbao/connection.ts';
 import { SnapshotConnection } from '../../src/openbao/snapshot-connection.ts';
 import { Transport } from '../../src/stores/common/transport.ts';
-import { Authority, authority } from '../servers/certificates.ts';
+import { Authority, authority } from '../../src/base/testing/certificates.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
 

@@ -8,7 +8,7 @@ import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { run } from '../../scripts/run.ts';
 import { EXECUTOR } from '../bundles.ts';
 import { SERVER_IMAGES, type OpenBaoServer, type ServerProgram } from '../servers/openbao.ts';
-import { ownerLabel } from '../servers/orphans.ts';
+import { ownerLabel } from '../../scripts/orphans.ts';
 
 const REPOSITORY = resolve(import.meta.dirname, '../..');
 

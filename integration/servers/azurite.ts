@@ -8,7 +8,7 @@ import {
 } from '@azure/storage-blob';
 import { IMAGES } from '../../emulators/images.ts';
 import type { TargetInput } from '../../src/api/target.ts';
-import { authority } from './certificates.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { container, copies, publishedAddress } from './container.ts';
 import { send, type HttpResponse } from './http.ts';
 import { newBucketName, type Reach, type StoreServer } from './store-server.ts';

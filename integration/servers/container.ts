@@ -1,6 +1,6 @@
 import { GenericContainer, Wait, getContainerRuntimeClient, type StartedTestContainer } from 'testcontainers';
 import { withTimeout } from '../../src/base/time.ts';
-import { ownerLabel } from './orphans.ts';
+import { ownerLabel } from '../../scripts/orphans.ts';
 
 /** The readiness check of a server. */
 export interface Readiness {

@@ -1,7 +1,7 @@
 import { resumableUploads } from '../../emulators/fake-gcs-server/proxy.ts';
 import { IMAGES } from '../../emulators/images.ts';
 import type { TargetInput } from '../../src/api/target.ts';
-import { authority } from './certificates.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { container } from './container.ts';
 import { send, type HttpResponse } from './http.ts';
 import { googleAccount } from './identities.ts';

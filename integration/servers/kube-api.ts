@@ -9,7 +9,7 @@ import { connect } from '../../src/kube/connect.ts';
 import type { Kind, KubeObject } from '../../src/kube/object.ts';
 import { requestFor, type ApiRequest } from '../../src/kube/request.ts';
 import { Transport } from '../../src/kube/transport.ts';
-import { authority } from './certificates.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { container, copies, publishedAddress } from './container.ts';
 
 const ETCD_PORT = 2379;

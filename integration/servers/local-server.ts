@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { authority } from './certificates.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 
 /** How a {@link LocalServer} is reached. */
 export interface LocalServerOptions {

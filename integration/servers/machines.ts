@@ -1,5 +1,5 @@
 import { Network } from 'testcontainers';
-import { authority } from './certificates.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { send } from './http.ts';
 import { startAlone, type OpenBaoNode } from './openbao.ts';
 import { until } from './until.ts';

@@ -3,7 +3,7 @@ import { fromTemporaryCredentials } from '@aws-sdk/credential-providers';
 import { MinioContainer } from '@testcontainers/minio';
 import { IMAGES } from '../../emulators/images.ts';
 import type { TargetInput } from '../../src/api/target.ts';
-import { authority } from './certificates.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { copies, prepare, publishedAddress } from './container.ts';
 import { HOST_FROM_CONTAINERS, publishKeys } from './discovery.ts';
 import { serviceAccount, tokenIssuer } from './identities.ts';

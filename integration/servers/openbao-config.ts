@@ -1,6 +1,6 @@
 import type { SelfInitRequest } from '../../src/api/cluster/self-init.ts';
 import { initializeStanza } from '../../src/controller/manifests/configuration.ts';
-import type { Certificate } from './certificates.ts';
+import type { Certificate } from '../../src/base/testing/certificates.ts';
 import { tokenIssuer } from './identities.ts';
 
 export const API_PORT = 8200;

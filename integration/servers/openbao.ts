@@ -3,7 +3,7 @@ import type { JWTPayload } from 'jose';
 import { Network, type StartedNetwork, type StartedTestContainer } from 'testcontainers';
 import { IMAGES } from '../../emulators/images.ts';
 import { sleep } from '../../src/base/time.ts';
-import { authority } from './certificates.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { container, copies, publishedAddress, signalAndWait } from './container.ts';
 import { HOST_FROM_CONTAINERS } from './discovery.ts';
 import { serviceAccount, tokenIssuer } from './identities.ts';

@@ -12,7 +12,7 @@ import { UploadLost } from '../../src/stores/failures.ts';
 import { cutAfter, flipByte, stallAfter } from '../faults/body-faults.ts';
 import type { FaultProxy } from '../faults/proxy.ts';
 import { type SeenRequest } from '../faults/proxy.ts';
-import { authority } from '../servers/certificates.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { FakeGcsServer } from '../servers/fake-gcs.ts';
 import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { googleAccount } from '../servers/identities.ts';

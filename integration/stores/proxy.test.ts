@@ -9,7 +9,7 @@ import type { ObjectStore } from '../../src/stores/store.ts';
 import { stallAfter } from '../faults/body-faults.ts';
 import type { SeenRequest } from '../faults/proxy.ts';
 import { AzuriteServer } from '../servers/azurite.ts';
-import { Authority } from '../servers/certificates.ts';
+import { Authority } from '../../src/base/testing/certificates.ts';
 import { FakeGcsServer } from '../servers/fake-gcs.ts';
 import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { MinioServer } from '../servers/minio.ts';

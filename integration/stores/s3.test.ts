@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { cutAfter, flipByte, stallAfter, throttle } from '../faults/body-faults.ts';
 import type { FaultProxy } from '../faults/proxy.ts';
 import { type SeenRequest } from '../faults/proxy.ts';
-import { Authority, authority } from '../servers/certificates.ts';
+import { Authority, authority } from '../../src/base/testing/certificates.ts';
 import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import '../servers/loopback-names.ts';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import net, { type AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import tls from 'node:tls';
-import type { Authority } from '../servers/certificates.ts';
+import type { Authority } from '../../src/base/testing/certificates.ts';
 
 /** Terminates TLS with a certificate of its own CA, and passes the bytes to a server on this machine. */
 export class TlsFront implements AsyncDisposable {

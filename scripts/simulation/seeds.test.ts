@@ -2,7 +2,7 @@ import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { RELEASES } from '../../integration/released/releases.ts';
+import { RELEASES } from '../release/earlier-releases.ts';
 import { historyOf } from '../../src/simulation/history/history.ts';
 import { formatCases } from '../../src/simulation/run/cases.ts';
 import { simulate, totalsIn } from './command.ts';

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { duplexPair, type Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeAll, expect, test } from '@jest/globals';
-import { authority, type Certificate } from '../../integration/servers/certificates.ts';
+import { authority, type Certificate } from '../base/testing/certificates.ts';
 import { HttpClient, type HttpResponse, type PingTimes } from './http.ts';
 
 let ca: string;

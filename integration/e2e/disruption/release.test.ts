@@ -6,7 +6,7 @@ import { run } from '../../../scripts/run.ts';
 import { crdOf } from '../../../src/api/crd.ts';
 import { KINDS } from '../../../src/api/kinds.ts';
 import { CronJob, Job, Pod } from '../../../src/kube/kinds.ts';
-import { RELEASES } from '../../released/releases.ts';
+import { RELEASES } from '../../../scripts/release/earlier-releases.ts';
 import { send } from '../../servers/http.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';

@@ -22,7 +22,7 @@ import {
   ServiceAccount,
   StatefulSet,
 } from '../../../src/kube/kinds.ts';
-import { authority } from '../../servers/certificates.ts';
+import { authority } from '../../../src/base/testing/certificates.ts';
 import { ADMIN_AUDIENCE, selfInit } from '../../servers/openbao-config.ts';
 import type { NamespaceAccess } from './access.ts';
 import { ForwardedOpenBao } from './forwarded-openbao.ts';

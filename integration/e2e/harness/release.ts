@@ -5,8 +5,8 @@ import { ensureCluster } from '../../../scripts/kind.ts';
 import { run } from '../../../scripts/run.ts';
 import { messageOf } from '../../../src/base/failure.ts';
 import { retry } from '../../../src/base/time.ts';
-import type { Release } from '../../released/releases.ts';
-import { ensureReleasedImages, ReleasedSource } from '../../released/source.ts';
+import type { Release } from '../../../scripts/release/earlier-releases.ts';
+import { ensureReleasedImages, ReleasedSource } from '../../../scripts/release/earlier-source.ts';
 import { NamespaceAccess } from './access.ts';
 
 /** The operator of all suites, as a user would install it. */

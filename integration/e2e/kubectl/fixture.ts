@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { bundlePrograms } from '../../../scripts/bundle.ts';
 import { ensureTools } from '../../../scripts/kind/tools.ts';
-import { authority } from '../../servers/certificates.ts';
+import { authority } from '../../../src/base/testing/certificates.ts';
 import { ForwardProxy } from '../../servers/forward-proxy.ts';
 import { LocalServer } from '../../servers/local-server.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { PolicyEnforcer } from '../../../scripts/fallback/policies/enforcer.ts';
+import { PolicyEnforcer } from '../harness/policy-enforcer.ts';
 import { messageOf } from '../../../src/base/failure.ts';
 import { NetworkPolicy, Service } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';

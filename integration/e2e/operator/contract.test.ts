@@ -5,7 +5,7 @@ import { APP_IMAGES } from '../../../scripts/app-images.ts';
 import { DEFAULT_AUDIENCE } from '../../../src/api/audience.ts';
 import { CronJob, Pod } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
-import { RELEASES } from '../../released/releases.ts';
+import { RELEASES } from '../../../scripts/release/earlier-releases.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';

@@ -6,7 +6,7 @@ import { certificateHosts } from '../../../src/controller/manifests/access.ts';
 import { namesOf } from '../../../src/model/names.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
-import { authority } from '../../servers/certificates.ts';
+import { authority } from '../../../src/base/testing/certificates.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { ManagedCluster } from '../harness/managed.ts';

@@ -3,7 +3,7 @@ import { partsOf } from '../../../src/model/testing/parts.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Pod, Secret, StatefulSet } from '../../../src/kube/kinds.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
-import { authority } from '../../servers/certificates.ts';
+import { authority } from '../../../src/base/testing/certificates.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf, restoreJob } from '../harness/job.ts';
 import { applyCluster, untilCondition, type SpecInput } from '../harness/managed.ts';

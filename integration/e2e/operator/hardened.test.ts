@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { APP_IMAGES } from '../../../scripts/app-images.ts';
-import { PolicyEnforcer } from '../../../scripts/fallback/policies/enforcer.ts';
+import { PolicyEnforcer } from '../harness/policy-enforcer.ts';
 import { messageOf } from '../../../src/base/failure.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { NetworkPolicy, Pod } from '../../../src/kube/kinds.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { PolicyEnforcer } from '../../../scripts/fallback/policies/enforcer.ts';
+import { PolicyEnforcer } from '../harness/policy-enforcer.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
 import { ManagedCluster } from '../harness/managed.ts';

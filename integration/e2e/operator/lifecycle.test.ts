@@ -6,7 +6,7 @@ import { IMAGES } from '../../../emulators/images.ts';
 import { earlierVersion, missingImage, VERSIONS } from '../../../emulators/versions.ts';
 import { reloadsCertificate } from '../../../src/controller/manifests/configuration.ts';
 import { CronJob, PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../src/kube/kinds.ts';
-import { authority } from '../../servers/certificates.ts';
+import { authority } from '../../../src/base/testing/certificates.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { applyCluster, ManagedCluster, untilCondition } from '../harness/managed.ts';

@@ -7,7 +7,7 @@ import type { Request, Response } from '../../../src/simulation/openbao/messages
 import { publishedAddress } from '../../servers/container.ts';
 import { send } from '../../servers/http.ts';
 import { API_PORT } from '../../servers/openbao-config.ts';
-import { ownerLabel } from '../../servers/orphans.ts';
+import { ownerLabel } from '../../../scripts/orphans.ts';
 import {
   type DiskChange,
   firstRequests,

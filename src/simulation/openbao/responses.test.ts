@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
-import { stable } from '../../../scripts/responses/stable.ts';
+import { stable } from '../../openbao/testing/stable.ts';
 import { Random } from '../../base/testing/oracle.ts';
 import { recordings } from '../../openbao/testing/recordings.ts';
 import { SimulatedClock } from '../machine/clock.ts';

@@ -5,7 +5,7 @@ import { APP_IMAGES } from '../../../../scripts/app-images.ts';
 import { desired, type Desired } from '../../../../src/kube/apply.ts';
 import { ConfigMap, Pod, Secret, Service } from '../../../../src/kube/kinds.ts';
 import { ACCOUNT } from '../../../servers/azurite.ts';
-import type { Certificate } from '../../../servers/certificates.ts';
+import type { Certificate } from '../../../../src/base/testing/certificates.ts';
 import { KEYS } from '../../../servers/s3-server.ts';
 import { CPU_SHARE } from '../cpu-share.ts';
 import { ON_CONTROL_PLANE } from '../node.ts';

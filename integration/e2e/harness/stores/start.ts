@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { authority } from '../../../servers/certificates.ts';
+import { authority } from '../../../../src/base/testing/certificates.ts';
 import { TestNamespace } from '../namespace.ts';
 import { AWS_DOMAIN, storeObjects } from './manifests.ts';
 

@@ -1,5 +1,5 @@
 /**
- * Measures one operator that has many clusters to manage: `make bench-scale`, or `node scripts/bench/scale.ts 200` for 200
+ * Measures one operator that has many clusters to manage: `make bench-scale`, or `node integration/bench/scale.ts 200` for 200
  * namespaces with two clusters each. Their pods never start: it is the operator and the Kubernetes API that are measured.
  *
  * It makes a cluster of its own with kind, and removes it afterwards. KUBECONFIG names another one, which must not have the operator;
@@ -18,14 +18,14 @@ import { Deployment, Namespace } from '../../src/kube/kinds.ts';
 import type { KubeObject, KubeManifest } from '../../src/kube/object.ts';
 import { OpenBaoClusters } from '../../src/model/clusters.ts';
 import { Grants } from '../../src/provisioner/grants.ts';
-import { APP_IMAGES, buildAppImages } from '../app-images.ts';
-import { ensureEngine } from '../engine.ts';
-import { ensureCluster } from '../kind.ts';
-import { deleteCluster } from '../kind/cluster.ts';
-import { ensureTool } from '../tools.ts';
-import { step } from '../progress.ts';
-import { run } from '../run.ts';
-import { script } from '../script.ts';
+import { APP_IMAGES, buildAppImages } from '../../scripts/app-images.ts';
+import { ensureEngine } from '../../scripts/engine.ts';
+import { ensureCluster } from '../../scripts/kind.ts';
+import { deleteCluster } from '../../scripts/kind/cluster.ts';
+import { ensureTool } from '../../scripts/tools.ts';
+import { step } from '../../scripts/progress.ts';
+import { run } from '../../scripts/run.ts';
+import { script } from '../../scripts/script.ts';
 import { printHeader, printRow } from './table.ts';
 
 const CLUSTER = 'openbao-scale';

@@ -1,4 +1,4 @@
-import { send, type HttpRequest } from '../../integration/servers/http.ts';
+import { send, type HttpRequest } from '../servers/http.ts';
 import { parseJson } from '../../src/base/json.ts';
 import type { CannedResponse } from '../../src/openbao/testing/replay-server.ts';
 import { withoutIds, type Responses } from '../../src/openbao/testing/recordings.ts';

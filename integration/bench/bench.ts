@@ -1,5 +1,5 @@
 /**
- * Measures the executor beside the plain way with `curl` and `bao`: `make bench`, or `node scripts/bench/bench.ts WORD…` for
+ * Measures the executor beside the plain way with `curl` and `bao`: `make bench`, or `node integration/bench/bench.ts WORD…` for
  * the rows that have all these words. `a,b` stands for either word. `--rounds=N` sets how often a row runs, and
  * `--baseline=FILE` adds rows for another bundle of the executor. `--large-secrets` fills servers with those instead of small entries.
  */
@@ -8,11 +8,11 @@ import { cpus, loadavg, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { IMAGES } from '../../emulators/images.ts';
-import { copyProgram } from '../../integration/sandbox/executor-container.ts';
-import { bundlePrograms } from '../bundle.ts';
-import { ensureEngine } from '../engine.ts';
-import { step } from '../progress.ts';
-import { script } from '../script.ts';
+import { copyProgram } from '../sandbox/executor-container.ts';
+import { bundlePrograms } from '../../scripts/bundle.ts';
+import { ensureEngine } from '../../scripts/engine.ts';
+import { step } from '../../scripts/progress.ts';
+import { script } from '../../scripts/script.ts';
 import { benchCopies } from './copies.ts';
 import { benchHistory } from './history.ts';
 import type { Usage } from './measure.ts';

@@ -1,8 +1,8 @@
 import { GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3';
-import { FaultProxy } from '../../integration/faults/proxy.ts';
-import { MinioServer } from '../../integration/servers/minio.ts';
+import { FaultProxy } from '../faults/proxy.ts';
+import { MinioServer } from '../servers/minio.ts';
 import { manifestKey, objectKey, parseObjectKey } from '../../src/archive/keys.ts';
-import { step } from '../progress.ts';
+import { step } from '../../scripts/progress.ts';
 import { idleCopyOf } from './copies.ts';
 import type { Usage } from './measure.ts';
 import { createSetup, measureExecutor, type Bench, type Executor } from './setup.ts';

@@ -6,11 +6,11 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { format, resolveConfig } from 'prettier';
-import { RECORDINGS, type Recording } from '../src/openbao/testing/recordings.ts';
-import { recordSituations } from './responses/situations.ts';
-import { stable } from './responses/stable.ts';
-import { ensureImages } from './images.ts';
-import { script } from './script.ts';
+import { RECORDINGS, type Recording } from '../../src/openbao/testing/recordings.ts';
+import { recordSituations } from './situations.ts';
+import { stable } from '../../src/openbao/testing/stable.ts';
+import { ensureImages } from '../../scripts/images.ts';
+import { script } from '../../scripts/script.ts';
 
 async function main(): Promise<void> {
   const { source } = parseArgs({ options: { source: { type: 'string' } } }).values;

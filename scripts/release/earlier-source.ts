@@ -1,11 +1,11 @@
 import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { appImages, buildImages, missingImages, type AppImages } from '../../scripts/app-images.ts';
-import { writeCaBundle } from '../../scripts/bundle.ts';
-import { step } from '../../scripts/progress.ts';
-import { run } from '../../scripts/run.ts';
-import type { Release } from './releases.ts';
+import { appImages, buildImages, missingImages, type AppImages } from '../app-images.ts';
+import { writeCaBundle } from '../bundle.ts';
+import { step } from '../progress.ts';
+import { run } from '../run.ts';
+import type { Release } from './earlier-releases.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 

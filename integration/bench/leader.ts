@@ -1,5 +1,5 @@
 /**
- * Stands in for an active OpenBao with a database of any size: `node scripts/bench/leader.ts BYTES LEVEL`.
+ * Stands in for an active OpenBao with a database of any size: `node integration/bench/leader.ts BYTES LEVEL`.
  *
  * It responds to the requests of a backup, and streams a generated snapshot as fast as it is read. It sends its address to
  * the process that forked it, and ends with that process.
@@ -8,8 +8,8 @@ import { once } from 'node:events';
 import type { RequestListener } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { authority } from '../../integration/servers/certificates.ts';
-import { LocalServer } from '../../integration/servers/local-server.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
+import { LocalServer } from '../servers/local-server.ts';
 import { pack, snapshotFiles } from '../../src/archive/testing/generate.ts';
 
 /** The message to the parent. */

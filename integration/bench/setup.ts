@@ -1,7 +1,7 @@
 import { mkdir, mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { targetEnv } from '../../integration/executor/program.ts';
-import type { StoreServer } from '../../integration/servers/store-server.ts';
+import { targetEnv } from '../executor/program.ts';
+import type { StoreServer } from '../servers/store-server.ts';
 import { measure, type Usage } from './measure.ts';
 import type { Source } from './sources.ts';
 

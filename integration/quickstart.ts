@@ -8,11 +8,11 @@ import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { OpenBaoServer } from '../integration/servers/openbao.ts';
-import { MinioServer } from '../integration/servers/minio.ts';
-import { targetEnv } from '../integration/executor/program.ts';
+import { OpenBaoServer } from './servers/openbao.ts';
+import { MinioServer } from './servers/minio.ts';
+import { targetEnv } from './executor/program.ts';
 import { formatDuration } from '../src/base/units.ts';
-import { ensureImages } from './images.ts';
+import { ensureImages } from '../scripts/images.ts';
 
 const began = performance.now();
 const print = (text: string): void => {

@@ -1,4 +1,4 @@
-import { withoutIds } from '../../src/openbao/testing/recordings.ts';
+import { withoutIds } from './recordings.ts';
 
 /** A real one, since readers compare keys and not texts. */
 const PUBLIC_KEY =

@@ -1,9 +1,9 @@
-import { AzuriteServer } from '../../integration/servers/azurite.ts';
-import { FakeGcsServer } from '../../integration/servers/fake-gcs.ts';
-import { Folder } from '../../integration/servers/folder.ts';
-import { MinioServer } from '../../integration/servers/minio.ts';
-import type { StoreServer } from '../../integration/servers/store-server.ts';
-import { step } from '../progress.ts';
+import { AzuriteServer } from '../servers/azurite.ts';
+import { FakeGcsServer } from '../servers/fake-gcs.ts';
+import { Folder } from '../servers/folder.ts';
+import { MinioServer } from '../servers/minio.ts';
+import type { StoreServer } from '../servers/store-server.ts';
+import { step } from '../../scripts/progress.ts';
 import { commandsOf, type Command } from './commands.ts';
 import type { Usage } from './measure.ts';
 import { createSetup, type Bench, type Setup } from './setup.ts';

@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import type { JWTPayload } from 'jose';
-import { snapshotOf } from '../../integration/openbao/access.ts';
-import { authority } from '../../integration/servers/certificates.ts';
-import { serveContainers } from '../../integration/servers/discovery.ts';
-import { serviceAccount, tokenIssuer } from '../../integration/servers/identities.ts';
-import type { NodeState } from '../../integration/servers/openbao-client.ts';
-import { OpenBaoServer, startAlone } from '../../integration/servers/openbao.ts';
-import { until } from '../../integration/servers/until.ts';
+import { snapshotOf } from '../openbao/access.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
+import { serveContainers } from '../servers/discovery.ts';
+import { serviceAccount, tokenIssuer } from '../servers/identities.ts';
+import type { NodeState } from '../servers/openbao-client.ts';
+import { OpenBaoServer, startAlone } from '../servers/openbao.ts';
+import { until } from '../servers/until.ts';
 import {
   adoptingRequests,
   OPERATOR_MOUNT,

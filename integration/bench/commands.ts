@@ -1,7 +1,7 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { OpenBaoServer } from '../../integration/servers/openbao.ts';
-import { KEYS } from '../../integration/servers/s3-server.ts';
+import type { OpenBaoServer } from '../servers/openbao.ts';
+import { KEYS } from '../servers/s3-server.ts';
 import { sleep } from '../../src/base/time.ts';
 import { measure, total, type Usage } from './measure.ts';
 import { measureExecutor, type Bench, type Setup } from './setup.ts';

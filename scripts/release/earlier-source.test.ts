@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { ReleasedSource } from './source.ts';
+import { ReleasedSource } from './earlier-source.ts';
 
 test('explains how to fetch the commit of a release that the clone lacks', async () => {
   const absent = { version: '0.0.1', commit: '0'.repeat(40) };

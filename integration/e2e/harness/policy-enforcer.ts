@@ -1,11 +1,11 @@
-import { newClient } from '../../../integration/e2e/harness/access.ts';
-import { onNode } from '../../../integration/e2e/harness/node.ts';
+import { newClient } from './access.ts';
+import { onNode } from './node.ts';
 import type { KubeClient } from '../../../src/kube/client.ts';
 import { Informer } from '../../../src/kube/informer.ts';
 import { ConfigMap, Namespace, NetworkPolicy, Node, Pod, Service } from '../../../src/kube/kinds.ts';
 import type { Kind, KubeObject } from '../../../src/kube/object.ts';
 import { createLogger } from '../../../src/telemetry/log.ts';
-import { policyRules, type EgressSees, type Network } from './rules.ts';
+import { policyRules, type EgressSees, type Network } from '../../../scripts/fallback/policies/rules.ts';
 
 /** The ConfigMap that marks a locally built node: see images/kind-node/pod-network.yaml. */
 const BUILT_NETWORK = { namespace: 'kube-system', name: 'pod-network' } as const;

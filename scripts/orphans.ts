@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { run } from '../../scripts/run.ts';
+import { run } from './run.ts';
 
 /** The label that names the process which started a container, as `<host>/<process id>`. */
 const STARTED_BY = 'openbao-operator.started-by';
