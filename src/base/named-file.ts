@@ -1,6 +1,7 @@
 import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { Failure } from './failure.ts';
 import { readText, type TextForm } from './given-text.ts';
+import { words } from './words.ts';
 
 /** Several lines, a JSON object, a key in base64 or hex, or a whole file in base64. */
 const CONTENT = /\n\s*\S|^\s*\{\s*"|[A-Za-z0-9+/]{43}=(?!\w)|^[0-9a-fA-F]{64}$|^[A-Za-z0-9+/]{200,}$/;
@@ -80,7 +81,7 @@ export function readNamedFile(
   try {
     bytes = read(path);
   } catch (error) {
-    if (error instanceof Failure) throw new Failure(error.code, `${name}: ${error.message}`, error);
+    if (error instanceof Failure) throw error.with({ message: words`${name}: ${error.words}` });
     const { code = 'error' } = error as NodeJS.ErrnoException;
     throw new Failure('config', `${name}: cannot read ${withoutToken(path)} (${code})`, { cause: error });
   }

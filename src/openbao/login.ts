@@ -1,6 +1,8 @@
 import { Failure } from '../base/failure.ts';
 import { trimSlashes } from '../base/paths.ts';
+import { words } from '../base/words.ts';
 import type { OpenBaoNode } from './node.ts';
+import { isRefusedFor, Refused } from './refusal.ts';
 import { renewToken, verifyToken, type GivenToken } from './token.ts';
 
 /** What we log in with. */
@@ -119,10 +121,9 @@ async function useMethod(
   try {
     response = await node.request('POST', path, { body, signal });
   } catch (error) {
-    if (!(error instanceof Failure) || !REFUSALS.has(error.code) || UNDECIDED.test(error.message))
-      throw error;
-    const hint = hintFor(error.message, attempt);
-    throw new Failure('login-refused', `${error.message} (${role})`, { cause: error, ...hint });
+    if (!(error instanceof Failure) || !REFUSALS.has(error.code) || isUndecided(error)) throw error;
+    const hint = hintFor(error instanceof Refused ? error.serverText : '', attempt);
+    throw error.with({ code: 'login-refused', message: words`${error.words} (${role})`, hint, cause: error });
   }
   const token = (response as { auth?: { client_token?: string } } | undefined)?.auth?.client_token;
   if (!token) throw new Failure('login-refused', `${node.address}: POST ${path}: gave no token`);
@@ -140,7 +141,10 @@ const REFUSALS: ReadonlySet<string> = new Set(['server-failed', 'server-forbidde
  * Errors that do not refuse a login: a server that has just lost the leadership could not store it, a quota
  * has rejected it, or a proxy reaches no server.
  */
-const UNDECIDED = /: 500 internal error|: (429|50[234]) |leadership lost|not the leader/;
+function isUndecided(failure: Failure): boolean {
+  if ([429, 502, 503, 504].includes(failure.httpStatus ?? 0)) return true;
+  return isRefusedFor(failure, 'internal-error') || isRefusedFor(failure, 'leadership-lost');
+}
 
 /** A login that was refused. */
 interface Attempt {
@@ -202,11 +206,9 @@ const FIXES: readonly [RegExp, (attempt: Attempt) => string][] = [
   ],
 ];
 
-function hintFor(message: string, attempt: Attempt): { hint?: string } {
-  if (attempt.path.startsWith('auth/auth/'))
-    return { hint: 'Write the path of the auth method without auth/.' };
-  const fix = FIXES.find(([pattern]) => pattern.test(message));
-  return fix ? { hint: fix[1](attempt) } : {};
+function hintFor(serverText: string, attempt: Attempt): string | undefined {
+  if (attempt.path.startsWith('auth/auth/')) return 'Write the path of the auth method without auth/.';
+  return FIXES.find(([pattern]) => pattern.test(serverText))?.[1](attempt);
 }
 
 /** The audience of a token, as it claims: only for messages. */

@@ -8,7 +8,7 @@ import { withinQuota } from './rate-limit.ts';
 import { routeTo, type ClientOptions, type Route } from './route.ts';
 import { connectionProblemOf } from './tls.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
-import { isNotFound, refused, STATE_PATH, notOpenBao } from './refusal.ts';
+import { isNotFound, refused, STATE_PATH, notOpenBao, ServerFailure } from './refusal.ts';
 import { SnapshotConnection } from './snapshot-connection.ts';
 
 /** How the servers of one OpenBao cluster are reached. */
@@ -200,9 +200,10 @@ export class OpenBaoNode {
     } catch (error) {
       options.signal?.throwIfAborted();
       if (!deadline.aborted) throw error;
-      throw new Failure(
+      throw new ServerFailure(
         'server-unreachable',
-        `${this.address}: no response to ${method} ${path} within ${timeout / 1_000} s`,
+        this.address,
+        `no response to ${method} ${path} within ${timeout / 1_000} s`,
       );
     }
   }
@@ -231,10 +232,7 @@ export class OpenBaoNode {
   connectionFailure(error: unknown): Failure {
     if (error instanceof Failure) return error;
     const { description, hint } = connectionProblemOf(error, this.#route);
-    return new Failure('server-unreachable', `${this.address}: ${description}`, {
-      cause: error,
-      ...(hint !== undefined && { hint }),
-    });
+    return new ServerFailure('server-unreachable', this.address, description, { cause: error, hint });
   }
 
   async #read<T>(

@@ -1,5 +1,12 @@
 import { expect, test } from '@jest/globals';
-import { isNotFound, refused, errorTextOf } from './refusal.ts';
+import {
+  errorTextOf,
+  hideSecretValue,
+  isNotFound,
+  isRefusedFor,
+  refused,
+  type RefusalReason,
+} from './refusal.ts';
 
 test.each([
   ['{"errors":["1 error occurred:\\n\\t* permission denied\\n\\n"]}', 'permission denied'],
@@ -61,4 +68,38 @@ test.each<[string, number, string[], boolean]>([
 test('a missing permission comes with the line that the policy lacks', () => {
   expect(refused({ ...refusal, status: 403 }).hint).toContain('path "sys/x" { capabilities = ["read"] }');
   expect(refused({ ...refusal, method: 'POST', status: 403 }).hint).toContain('["update"]');
+});
+
+const withError = (status: number, error: string) => ({
+  ...refusal,
+  status,
+  body: JSON.stringify({ errors: [error] }),
+});
+
+test.each<[number, string, RefusalReason]>([
+  [400, 'check-and-set parameter did not match the current version', 'check-and-set'],
+  [400, 'Upgrading from non-versioned to versioned data.', 'engine-upgrading'],
+  [400, 'invalid role name "backup"', 'no-such-role'],
+  [400, 'invalid username or password', 'wrong-password'],
+  [500, '1 error occurred:\n\t* server is already a non-voter', 'voter-change-requested'],
+  [500, 'leadership lost while committing log', 'leadership-lost'],
+  [500, 'internal error', 'internal-error'],
+])('%i %j keeps its status and its reason when it is wrapped', (status, error, reason) => {
+  const wrapped = refused(withError(status, error)).with({ code: 'login-refused', message: 'other words' });
+  expect(wrapped.httpStatus).toBe(status);
+  expect(isRefusedFor(wrapped, reason)).toBe(true);
+});
+
+test('the reason does not depend on the address or the path', () => {
+  const named = { server: 'https://upgrade.example', path: 'kv/data/check-and-set' };
+  expect(refused({ ...withError(500, 'disk full'), ...named }).reason).toBeUndefined();
+});
+
+test('a refusal that may quote a secret keeps only its status', () => {
+  expect(() => hideSecretValue(refused(withError(400, 'hunter2')))).toThrow(
+    expect.objectContaining({
+      httpStatus: 400,
+      message: expect.stringMatching(/^https:..bao: GET sys.x: 400 \(the reason is not/),
+    }),
+  );
 });

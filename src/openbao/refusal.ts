@@ -1,5 +1,6 @@
-import { Failure } from '../base/failure.ts';
+import { Failure, type FailureCode, type FailureDetails } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
+import { flag, words, type Words } from '../base/words.ts';
 
 /** A request and the response that refused it. */
 export interface Refusal {
@@ -62,15 +63,73 @@ export function isNotFound({ method, status, body }: Pick<Refusal, 'method' | 's
 /** What a policy calls the right that a request needs. */
 const CAPABILITIES: Record<string, string> = { GET: 'read', LIST: 'list', DELETE: 'delete' };
 
+/** A failure of one server. Its message is the address, and then the problem. */
+export class ServerFailure extends Failure {
+  readonly server: string;
+  /** The message without the address. */
+  readonly problem: string;
+
+  constructor(code: FailureCode, server: string, problem: string, details?: FailureDetails) {
+    super(code, `${server}: ${problem}`, details);
+    this.server = server;
+    this.problem = problem;
+  }
+}
+
+/** The refusals that callers act on, by OpenBao's text: it has no error codes. The first match counts. */
+const REASONS = [
+  ['check-and-set', /check-and-set/],
+  // A new KV engine refuses all requests until it has set up its storage.
+  ['engine-upgrading', /upgrad/i],
+  ['no-such-role', /invalid role name/i],
+  ['wrong-password', /invalid username or password/],
+  // Autopilot has noted the change, and has not made it yet.
+  ['voter-change-requested', /server is (not|already) a non-voter/],
+  ['leadership-lost', /leadership lost|not the leader/],
+  // The request may have been carried out: perhaps only its response could not be written to an audit log.
+  ['internal-error', /^internal error/],
+] as const;
+
+/** The `reason` of a failure that {@link refused} returns. */
+export type RefusalReason = (typeof REASONS)[number][0];
+
+/** Whether OpenBao refused a request for this reason. It also holds for a copy made with `Failure.with`. */
+export function isRefusedFor(error: unknown, reason: RefusalReason): boolean {
+  return error instanceof Failure && error.reason === reason;
+}
+
+/** A response with an error status. */
+export class Refused extends ServerFailure {
+  /** Method and path. */
+  readonly request: string;
+  /** The server's own text, as {@link errorTextOf} returns it. */
+  readonly serverText: string;
+
+  constructor(refusal: Refusal) {
+    const serverText = errorTextOf(refusal.body);
+    const { code, problem, hint } = meaningOf(refusal, serverText);
+    const [reason] = REASONS.find(([, pattern]) => pattern.test(serverText)) ?? [];
+    super(code, refusal.server, problem, { hint, reason, httpStatus: refusal.status });
+    this.request = `${refusal.method} ${refusal.path}`;
+    this.serverText = serverText;
+  }
+}
+
+interface Meaning {
+  readonly code: FailureCode;
+  readonly problem: string;
+  readonly hint?: Words;
+}
+
 /** The hint for a response that is not from OpenBao. */
-const CHECK_ADDRESS = 'Check the address (--address): a proxy or another service seems to respond there.';
+export const CHECK_ADDRESS = words`Check the address (${flag('address')}): a proxy or another service seems to respond there.`;
 
 const RAISE_QUOTA = 'Raise the rate-limit quota of the server: bao list sys/quotas/rate-limit.';
 
 /** The failure of a server whose successful response is not from OpenBao. */
 export function notOpenBao(server: string, path: string): Failure {
-  const message = `${server}: its response to ${path} is not from OpenBao`;
-  return new Failure('server-failed', message, { hint: CHECK_ADDRESS });
+  const problem = `its response to ${path} is not from OpenBao`;
+  return new ServerFailure('server-failed', server, problem, { hint: CHECK_ADDRESS });
 }
 
 /** Whether a refusal comes from a proxy or another service, not from OpenBao. */
@@ -78,29 +137,32 @@ export function isForeign({ body }: Pick<Refusal, 'body'>): boolean {
   return body !== '' && errorsOf(parseJson(body)) === undefined;
 }
 
-/** The failure that a response stands for. */
-export function refused(refusal: Refusal): Failure {
-  const { server, method, path, status } = refusal;
-  if (status >= 300 && status < 400) return redirected(refusal);
-  const reason = errorTextOf(refusal.body);
-  const description = `${server}: ${method} ${path}: ${status} ${reason || 'without a reason'}`;
-  if (isForeign(refusal)) return new Failure('server-failed', description, { hint: addressHint(reason) });
-  if (status === 403) {
-    return new Failure('server-forbidden', `${server}: ${method} ${path}: ${reason || 'forbidden'}`, {
-      hint: `The token's policy needs: path "${path}" { capabilities = ["${CAPABILITIES[method] ?? 'update'}"] }`,
-    });
-  }
-  return status === 429
-    ? new Failure('server-failed', description, { hint: RAISE_QUOTA })
-    : failureByReason(server, reason, description);
+/** The failure that a response stands for, with its `httpStatus`, and a {@link RefusalReason} if one applies. */
+export function refused(refusal: Refusal): Refused {
+  return new Refused(refusal);
 }
 
-function failureByReason(server: string, reason: string, description: string): Failure {
-  if (/\bis sealed\b/i.test(reason)) return new Failure('server-sealed', `${server}: ${reason}`);
-  if (/active (cluster )?node not found|no active/i.test(reason)) {
-    return new Failure('no-leader', `${server}: ${reason}`);
-  }
-  return new Failure('server-failed', description);
+function meaningOf(refusal: Refusal, text: string): Meaning {
+  const { method, path, status } = refusal;
+  if (status >= 300 && status < 400) return redirected(refusal);
+  const failed: Meaning = {
+    code: 'server-failed',
+    problem: `${method} ${path}: ${status} ${text || 'without a reason'}`,
+  };
+  if (isForeign(refusal)) return { ...failed, hint: addressHint(text) };
+  if (status === 403) return forbidden(refusal, text);
+  if (status === 429) return { ...failed, hint: RAISE_QUOTA };
+  if (/\bis sealed\b/i.test(text)) return { code: 'server-sealed', problem: text };
+  if (/active (cluster )?node not found|no active/i.test(text)) return { code: 'no-leader', problem: text };
+  return failed;
+}
+
+function forbidden({ method, path }: Refusal, text: string): Meaning {
+  return {
+    code: 'server-forbidden',
+    problem: `${method} ${path}: ${text || 'forbidden'}`,
+    hint: `The token's policy needs: path "${path}" { capabilities = ["${CAPABILITIES[method] ?? 'update'}"] }`,
+  };
 }
 
 /**
@@ -108,29 +170,31 @@ function failureByReason(server: string, reason: string, description: string): F
  * reason, so the reason is removed.
  */
 export function hideSecretValue(error: unknown): never {
-  const isFailed = error instanceof Failure && error.code === 'server-failed';
-  const request = isFailed ? /^.*?: 400(?= )/.exec(error.message)?.[0] : undefined;
-  if (request === undefined) throw error;
-  throw new Failure('server-failed', `${request} (the reason is not shown: it can be the secret's value)`, {
+  if (!(error instanceof Refused) || error.code !== 'server-failed' || error.httpStatus !== 400) throw error;
+  const problem = `${error.request}: 400 (the reason is not shown: it can be the secret's value)`;
+  throw new ServerFailure('server-failed', error.server, problem, {
+    httpStatus: 400,
     hint: 'KV version 1 responds so for a secret whose only key is "error". bao kv get shows the reason.',
   });
 }
 
-function addressHint(reason: string): string {
-  return /HTTP request .*HTTPS/i.test(reason) ? 'Begin the address with https://.' : CHECK_ADDRESS;
+function addressHint(text: string): Words {
+  return /HTTP request .*HTTPS/i.test(text) ? 'Begin the address with https://.' : CHECK_ADDRESS;
 }
 
 /** Every server reports its own state. Standbys may forward all other requests. */
 export const STATE_PATH = /^sys\/(health|leader|seal-status)\b/;
 
-function redirected({ server, path, location: given = 'none' }: Refusal): Failure {
+function redirected({ path, location: given = 'none' }: Refusal): Meaning {
   const location = printable(given);
   if (STATE_PATH.test(path)) {
     const hint =
       'OpenBao does not redirect this request, so a proxy does. Use the address that it redirects to.';
-    return new Failure('server-failed', `${server}: redirects to ${location}`, { hint });
+    return { code: 'server-failed', problem: `redirects to ${location}`, hint };
   }
-  return new Failure('no-leader', `${server}: is not the leader and redirects to ${location}`, {
+  return {
+    code: 'no-leader',
+    problem: `is not the leader and redirects to ${location}`,
     hint: 'Redirects are not followed, since a token must not travel to another host. Use the address of the leader.',
-  });
+  };
 }

@@ -3,11 +3,12 @@ import type { ClientRequest, IncomingMessage } from 'node:http';
 import * as z from 'zod';
 import { asFailure, Failure, messageOf } from '../base/failure.ts';
 import { parseDuration } from '../base/units.ts';
+import { flag, words } from '../base/words.ts';
 import { responseTo } from './connection.ts';
 import { shortText } from './short-text.ts';
 import { pinConnection } from './leader.ts';
 import type { OpenBaoNode } from './node.ts';
-import { isForeign, refused, errorTextOf } from './refusal.ts';
+import { isForeign, isRefusedFor, refused, type Refusal } from './refusal.ts';
 import { leaveMarker, type RestoreMarker } from './restore-marker.ts';
 
 /** A verified snapshot to send. */
@@ -134,26 +135,27 @@ export async function postSnapshot(
     }
     return { marker };
   } catch (error) {
-    if (signal.aborted) {
-      const { code, message } = asFailure(signal.reason, 'interrupted');
-      throw new Failure(code, message, { cause: signal.reason, hint: LOOK_FIRST });
-    }
+    if (signal.aborted)
+      throw asFailure(signal.reason, 'interrupted').with({ cause: signal.reason, ...MAY_BE_APPLIED });
     if (error instanceof Failure) throw error;
     throw new Failure(
       'server-failed',
       `${leader.address}: the connection broke while sending the snapshot: ${messageOf(error)}`,
-      { cause: error, hint: LOOK_FIRST },
+      { cause: error, ...MAY_BE_APPLIED },
     );
   } finally {
     connection.close();
   }
 }
 
-const LOOK_FIRST = 'Check the data before you try again: the server may have applied the snapshot.';
+const MAY_BE_APPLIED = {
+  reason: 'may-be-applied',
+  hint: 'Check the data before you try again: the server may have applied the snapshot.',
+};
 
 /** Whether {@link postSnapshot} failed without knowing if the server has applied the snapshot. */
 export function mayBeApplied(error: unknown): error is Failure {
-  return error instanceof Failure && error.hint === LOOK_FIRST;
+  return error instanceof Failure && error.reason === MAY_BE_APPLIED.reason;
 }
 
 /**
@@ -246,22 +248,22 @@ const FIXES: readonly [RegExp, string][] = [
   ],
 ];
 
-function restoreRefused(refusal: Parameters<typeof refused>[0], sealType: string | undefined): Failure {
+function restoreRefused(refusal: Refusal, sealType: string | undefined): Failure {
   const failure = refused(refusal);
-  if (failure.code !== 'server-failed') return failure;
-  // After this error the restore may still have begun: perhaps only its response could not be written to an audit log.
-  if (/: 500 internal error/.test(failure.message)) return failure;
+  // After an internal error the restore may still have begun.
+  if (failure.code !== 'server-failed' || isRefusedFor(failure, 'internal-error')) return failure;
   if (isForeign(refusal)) return refusedByProxy(failure, refusal.status);
-  const reason = errorTextOf(refusal.body);
-  const isOfShamir = sealType === 'shamir' && OTHER_SEAL.test(reason);
-  const hint = isOfShamir ? SHAMIR_FIX : FIXES.find(([pattern]) => pattern.test(reason))?.[1];
-  return new Failure('restore-refused', failure.message, hint === undefined ? {} : { hint });
+  const { serverText } = failure;
+  const isOfShamir = sealType === 'shamir' && OTHER_SEAL.test(serverText);
+  const hint = isOfShamir ? SHAMIR_FIX : FIXES.find(([pattern]) => pattern.test(serverText))?.[1];
+  return failure.with({ code: 'restore-refused', hint });
 }
 
 /** A proxy that times out does not know whether the server has received the whole snapshot. */
-function refusedByProxy({ message }: Failure, status: number): Failure {
-  if (status >= 500) return new Failure('server-failed', message, { hint: LOOK_FIRST });
-  return new Failure('restore-refused', message, {
-    hint: 'A proxy refuses the upload: raise its limits, or give the addresses (--address) of the servers behind it.',
+function refusedByProxy(failure: Failure, status: number): Failure {
+  if (status >= 500) return failure.with(MAY_BE_APPLIED);
+  return failure.with({
+    code: 'restore-refused',
+    hint: words`A proxy refuses the upload: raise its limits, or give the addresses (${flag('address')}) of the servers behind it.`,
   });
 }

@@ -1,5 +1,7 @@
-import { asFailure, Failure } from '../base/failure.ts';
+import { asFailure, type Failure } from '../base/failure.ts';
+import { flag, words } from '../base/words.ts';
 import type { Health, OpenBaoNode, SealStatus } from './node.ts';
+import { ServerFailure } from './refusal.ts';
 
 /** Health as the server reports it, or unreachable. */
 export interface ServerState {
@@ -46,7 +48,8 @@ export async function readState(node: OpenBaoNode, signal: AbortSignal): Promise
     };
   } catch (error) {
     const failure = asFailure(error);
-    return { address, role: 'unknown', description: failure.message.replace(`${address}: `, ''), failure };
+    const description = failure instanceof ServerFailure ? failure.problem : failure.message;
+    return { address, role: 'unknown', description, failure };
   }
 }
 
@@ -56,13 +59,22 @@ async function requireRaft(node: OpenBaoNode, signal: AbortSignal): Promise<void
   if (failure !== undefined) throw failure;
 }
 
+/** The `reason` of {@link storageFailure}. */
+export const NOT_RAFT = 'not-raft';
+
 /**
  * Why a server has no snapshots; undefined for one with Raft storage.
  * @param storage as `sys/seal-status` names it
  */
 export function storageFailure(address: string, storage = 'raft'): Failure | undefined {
   if (storage === 'raft') return undefined;
-  return new Failure('config', `${address}: uses ${storage} storage, and only Raft storage has snapshots`, {
-    hint: 'Give the address (--address) of an OpenBao with Raft storage, or move the data of this one there: bao operator migrate.',
-  });
+  return new ServerFailure(
+    'config',
+    address,
+    `uses ${storage} storage, and only Raft storage has snapshots`,
+    {
+      reason: NOT_RAFT,
+      hint: words`Give the address (${flag('address')}) of an OpenBao with Raft storage, or move the data of this one there: bao operator migrate.`,
+    },
+  );
 }

@@ -29,12 +29,16 @@ export async function verifyToken(node: OpenBaoNode, given: GivenToken, signal: 
   }
 }
 
+/** The `reason` of {@link noLogin}. */
+export const NO_LOGIN = 'no-login';
+
 /** The failure for a client without any login. */
 export function noLogin(cause?: Failure): Failure {
   return new Failure('config', 'no login for OpenBao is configured', {
     hint:
       'Run bao login, or set BAO_TOKEN, --token-file (spec.backup.tokenSecretRef), --jwt-role (spec.backup.jwtAuthRole), ' +
       '--role-id-file (spec.backup.appRoleSecretRef) or --cert-role (spec.external.certAuthRole).',
+    reason: NO_LOGIN,
     cause,
   });
 }

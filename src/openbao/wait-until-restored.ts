@@ -34,6 +34,9 @@ export interface RestoredCluster {
   readonly standbysToRestart: readonly string[];
 }
 
+/** The `reason` of a failure of {@link waitUntilRestored} if a server is sealed. */
+export const STILL_SEALED = 'still-sealed';
+
 const DEFAULT_TIMEOUT = 120_000;
 const POLL_INTERVAL = 500;
 /**
@@ -131,17 +134,19 @@ function observe(
 
 /** The state of a server; with the command for one that must be unsealed manually. */
 function withCommand(state: ServerState, needsRestart = false): ServerState {
-  const { type, migration } = state.seal ?? {};
-  if (type !== 'shamir' && migration !== true) return state;
+  if (!needsUnsealKeys(state)) return state;
+  const migration = state.seal?.migration;
   const [url = ''] = state.address.split(' ');
   const action = needsRestart && migration !== true ? 'Once it has restarted, unseal' : 'Unseal';
   return {
     ...state,
-    description: `is sealed. ${action} it with the keys of the backup: ${UNSEAL}${migration === true ? ' -migrate' : ''} -address=${url}`,
+    description: `is sealed. ${action} it with the keys of the backup: bao operator unseal${migration === true ? ' -migrate' : ''} -address=${url}`,
   };
 }
 
-const UNSEAL = 'bao operator unseal';
+function needsUnsealKeys({ seal }: ServerState): boolean {
+  return seal?.type === 'shamir' || seal?.migration === true;
+}
 
 /** What these servers lack to be one healthy cluster; undefined when it is nothing. */
 export function whatIsMissing(states: readonly ServerState[]): string | undefined {
@@ -170,7 +175,9 @@ function unsettled(
   const lines = states.map(({ address, description }) => `  ${address}: ${description}`);
   const message = [`${missing} after ${formatDuration(elapsed)}`, ...lines].join('\n');
   const code = missing === OLD_DATA ? 'restore-dropped' : 'restore-unsettled';
+  const isSealed = states.some(({ role, failure }) => role === 'sealed' || failure?.code === 'server-sealed');
   return new Failure(code, message, {
+    reason: isSealed ? STILL_SEALED : undefined,
     hint: (missing === OLD_DATA ? undefined : steps?.text) ?? nextStep(states, missing),
   });
 }
@@ -179,7 +186,7 @@ function unsettled(
 function nextStep(states: readonly ServerState[], missing: string): string {
   if (missing === OLD_DATA)
     return 'The server may have crashed before it applied the snapshot: restore again.';
-  if (states.some(({ description }) => description.includes(UNSEAL))) {
+  if (states.some(needsUnsealKeys)) {
     return 'Run the commands above, each as often as there are keys needed. The data is restored once every server is unsealed.';
   }
   if (states.some(({ role }) => role === 'sealed')) {

@@ -3,6 +3,7 @@ import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import { valuesSchema } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
+import { isRefusedFor } from '../../openbao/refusal.ts';
 import { baoCommand } from '../kv-commands.ts';
 import { keysIn } from '../kv-list.ts';
 import { engineOf, folderPath, isKv } from '../kv-path.ts';
@@ -140,10 +141,7 @@ async function readConfig(live: LiveServer, folder: RecoveredFolder): Promise<ob
         .catch(ignoreForbidden);
       return response === undefined ? undefined : changedSettings(configSchema.parse(response).data);
     } catch (error) {
-      // A new engine refuses all requests until it has set up its storage.
-      const isSettingUp =
-        error instanceof Failure && /upgrad/i.test(error.message) && error.code === 'server-failed';
-      if (!isSettingUp || poll === POLLS) throw error;
+      if (!isRefusedFor(error, 'engine-upgrading') || poll === POLLS) throw error;
       await sleep(POLL_INTERVAL, signal);
     }
   }

@@ -257,7 +257,7 @@ async function readPresent(
 
 /** KV version 1 refuses to return a secret whose only key is `error`. Any other failure ends the plan. */
 function unreadable({ folder, access }: FolderSession, name: string, error: unknown): CurrentSecret {
-  if (folder.engine === 1 && error instanceof Failure && error.message.includes(': 400 '))
+  if (folder.engine === 1 && error instanceof Failure && error.httpStatus === 400)
     return { data: undefined, isUnreadable: true };
   throw withoutHiddenName(access, name, error);
 }

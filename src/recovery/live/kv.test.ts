@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { RecoveredSecret } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
+import { refused } from '../../openbao/refusal.ts';
 import { readCurrent, writeBack } from './kv.ts';
 import { liveLocation } from './mounts.ts';
 import type { LiveServer } from './server.ts';
@@ -75,10 +76,13 @@ test('a version is written only over the one that was shown', async () => {
   expect(await writeBack(live, SECRET, VERSION, shown)).toBe(6);
   expect(live.writes).toEqual([{ path, body: { options: { cas: 5 }, data: { password: 'two' } } }]);
 
-  const refusal = new Failure(
-    'server-failed',
-    '400 check-and-set parameter did not match the current version',
-  );
+  const refusal = refused({
+    server: 'https://bao',
+    method: 'POST',
+    path,
+    status: 400,
+    body: '{"errors":["check-and-set parameter did not match the current version"]}',
+  });
   await expect(
     writeBack(serverWith({ [`POST ${path}`]: refusal }), SECRET, VERSION, shown),
   ).rejects.toMatchObject({

@@ -5,7 +5,7 @@ import { changedSettings, isSameJson } from '../kv-settings.ts';
 import { engineAt, engineById, requireSameNamespace } from './mounts.ts';
 import { valuesSchema, type RecoveredSecret, type RecoveredVersion } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
-import { hideSecretValue } from '../../openbao/refusal.ts';
+import { hideSecretValue, isRefusedFor } from '../../openbao/refusal.ts';
 import type { LiveServer } from './server.ts';
 import { ignoreForbidden } from './permissions.ts';
 
@@ -186,7 +186,7 @@ export async function writeValues(
   try {
     return writtenSchema.parse(await node.request('POST', path, { token, body, signal })).data.version;
   } catch (error) {
-    throw error instanceof Failure && error.message.includes('check-and-set') ? changed(secret) : error;
+    throw isRefusedFor(error, 'check-and-set') ? changed(secret) : error;
   }
 }
 

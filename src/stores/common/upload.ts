@@ -1,5 +1,6 @@
 import { asFailure, Failure } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
+import { words } from '../../base/words.ts';
 import type { StoredObject, Upload } from '../store.ts';
 import { PartWriter, type Part } from './parts.ts';
 
@@ -65,8 +66,8 @@ export class PartUpload<Made> implements Upload {
     } catch (error) {
       const left = await this.abort();
       if (left === undefined || !(error instanceof Failure)) throw error;
-      const hint = `Delete the object: it could not be removed (${left.message}).`;
-      throw new Failure(error.code, error.message, { hint, cause: error });
+      const hint = words`Delete the object: it could not be removed (${left.words}).`;
+      throw error.with({ hint, cause: error });
     }
   }
 
