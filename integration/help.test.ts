@@ -15,6 +15,10 @@ function commandsIn(help: string): string[] {
   return (list.match(/(?<=^ {2})[a-z-]+/gm) ?? []).filter((name) => !FOREIGN.includes(name));
 }
 
+function topicsIn(help: string): string[] {
+  return help.split('help TOPIC:')[1]?.match(/(?<=^ {2})[a-z-]+/gm) ?? [];
+}
+
 /** The flags in the examples of a help, up to a pipe or the end of a substitution. */
 function flagsInExamples(help: string, command: string): string[] {
   const examples = help.slice(help.indexOf('\nExamples:')).replace(/ \\\n/g, '');
@@ -30,7 +34,9 @@ test.each(['backup-executor', 'kubectl-openbao'])(
     const root = await helpOf(program);
     const commands = commandsIn(root);
     expect(commands).toEqual(expect.arrayContaining(['backup', 'list', 'restore']));
-    const helps = [root];
+    const topics = new Map<string, string>();
+    for (const name of topicsIn(root)) topics.set(name, await helpOf(program, name));
+    const helps = [root, ...topics.values()];
     for (const command of commands) {
       const help = await helpOf(program, ...command.split(' '));
       helps.push(help);
@@ -38,7 +44,8 @@ test.each(['backup-executor', 'kubectl-openbao'])(
       const subcommands = commandsIn(help).map((name) => `${command} ${name}`);
       commands.push(...subcommands);
       if (subcommands.length > 0) continue;
-      const known: readonly string[] = help.match(/(?<=^ {2}|^ {2}-\w, )--?[a-zA-Z][\w-]*/gm) ?? [];
+      const pages = [help, ...topicsIn(help).map((name) => topics.get(name))].join('\n');
+      const known: readonly string[] = pages.match(/(?<=^ {2}|^ {2}-\w, )--?[a-zA-Z][\w-]*/gm) ?? [];
       const unknown = flagsInExamples(help, command).filter((flag) => !known.includes(flag));
       expect({ command, unknown }).toEqual({ command, unknown: [] });
     }

@@ -1,6 +1,7 @@
 import * as z from 'zod';
-import { printable, table } from '../base/layout.ts';
+import { listing, printable } from '../base/layout.ts';
 import { formatBytes } from '../base/units.ts';
+import type { Words } from '../base/words.ts';
 
 /** A row of `list`. One that cannot be used has only what its key shows. */
 export const backupRowSchema = z.object({
@@ -19,16 +20,28 @@ export const backupRowSchema = z.object({
 /** A row of `list`. */
 export type BackupRow = Readonly<z.output<typeof backupRowSchema>>;
 
-/** The table that `list` prints, in the executor and the plugin. */
-export function backupTable(rows: readonly BackupRow[]): string {
+/** The table that `list` prints, in the executor and the plugin. On a terminal it lacks index and name: the ID is enough to act. */
+export function backupListing(rows: readonly BackupRow[], isTerminal: boolean): Words {
   const cells = rows.map(({ id, key, finished, kind, bytes, raftIndex, marks }) => [
     id,
     finished.slice(0, 19).replace('T', ' '),
     kind,
     (bytes === undefined ? '-' : formatBytes(bytes)).padStart(9),
-    String(raftIndex ?? '-'),
-    [key, ...marks.map((mark) => `(${mark})`)].join('  '),
+    ...(isTerminal
+      ? [marks.join(', ')]
+      : [String(raftIndex ?? '-'), [key, ...marks.map((mark) => `(${mark})`)].join('  ')]),
   ]);
-  const header = ['ID', 'FINISHED (UTC)', 'KIND', 'SIZE'.padStart(9), 'INDEX', 'KEY'];
-  return table([header, ...cells.map((row) => row.map(printable))]);
+  const header = [
+    'ID',
+    'FINISHED (UTC)',
+    'KIND',
+    'SIZE'.padStart(9),
+    ...(isTerminal ? ['NOTES'] : ['INDEX', 'KEY']),
+  ];
+  return listing([header, ...cells.map((row) => row.map(printable))], isTerminal);
+}
+
+/** The table of {@link backupListing} in a pipe. */
+export function backupTable(rows: readonly BackupRow[]): string {
+  return String(backupListing(rows, false));
 }

@@ -1,20 +1,3 @@
-/** The headings of `--help`, in their order. */
-export const SETTING_GROUPS = [
-  'Options',
-  'Choosing a backup',
-  'Location',
-  'OpenBao',
-  'Store',
-  'Retention',
-  'Sandbox',
-  'Limits',
-  'Monitoring',
-  'General',
-] as const;
-
-/** A heading of `--help`. */
-export type SettingGroup = (typeof SETTING_GROUPS)[number];
-
 /**
  * One setting of the executor. The command line, the environment of a backup Job and the reference page are all made
  * from the table `SETTINGS`.
@@ -27,8 +10,6 @@ export interface Setting<T> {
   readonly env: string;
   /** The field of an OpenBaoCluster that the operator passes on as this setting. */
   readonly field?: string;
-  /** Its heading in `--help`, where that does not follow from its variable or field. */
-  readonly group?: SettingGroup;
   readonly description: string;
   /** Whether it is a list to which repeated flags, the variable and the configuration file all add. */
   readonly adds?: true;

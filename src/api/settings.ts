@@ -18,7 +18,7 @@ export const SETTINGS = {
     env: 'BACKUP_CREDENTIALS_DIR',
     field: 'spec.backup.target.credentialsSecretRef',
     description: 'folder with a file for each credential: accessKeyId, secretAccessKey, credentials.json, …',
-    default: 'the identity of the pod or of the environment',
+    default: 'the identity of the machine or pod',
     parse: text,
   },
   storeTimeout: {
@@ -43,7 +43,6 @@ export const SETTINGS = {
     flag: 'namespace',
     value: 'NAME',
     env: 'BACKUP_NAMESPACE',
-    group: 'Location',
     description: 'namespace of the cluster, part of the object key',
     default: 'default',
     parse: plainName,
@@ -52,7 +51,6 @@ export const SETTINGS = {
     flag: 'cluster',
     value: 'NAME',
     env: 'BACKUP_CLUSTER',
-    group: 'Location',
     description: 'name of the cluster, part of the object key',
     parse: plainName,
   },
@@ -60,7 +58,6 @@ export const SETTINGS = {
     flag: 'origin',
     value: 'ID',
     env: 'BACKUP_ORIGIN',
-    group: 'Location',
     description:
       'id of the source of backups: retention deletes only those of the same origin, and latest prefers them',
     parse: plainName,
@@ -76,14 +73,12 @@ export const SETTINGS = {
   test: {
     flag: 'test',
     env: 'BACKUP_RESTORE_TEST',
-    group: 'Location',
     description: "the servers are not the cluster's own, so the store gets no record of this restore",
     parse: trueOrFalse,
   },
   takeOver: {
     flag: 'take-over',
     env: 'BACKUP_TAKE_OVER',
-    group: 'Location',
     description:
       "the servers are the cluster's own from now on, so their next backup is compared with the restored one",
     parse: trueOrFalse,
@@ -92,7 +87,6 @@ export const SETTINGS = {
     flag: 'job-name',
     value: 'NAME',
     env: 'BACKUP_JOB_NAME',
-    group: 'Monitoring',
     description: 'name of the Kubernetes Job; shows whether the run is a scheduled one',
     parse: text,
   },
@@ -102,7 +96,6 @@ export const SETTINGS = {
     flag: 'accepted-backup',
     value: 'KEY',
     env: 'BACKUP_ACCEPTED',
-    group: 'Retention',
     description:
       'key or ID of a backup that is right although it is of another cluster, or has less data, than those before it',
     parse: text,
@@ -111,7 +104,6 @@ export const SETTINGS = {
     flag: 'abandoned-after',
     value: 'DURATION',
     env: 'BACKUP_ABANDONED_AFTER',
-    group: 'Retention',
     description:
       'age at which unfinished uploads and manifests without a snapshot are removed; longer than any run takes',
     default: '24h',
@@ -122,7 +114,6 @@ export const SETTINGS = {
     flag: 'time-budget',
     value: 'DURATION',
     env: 'BACKUP_TIME_BUDGET',
-    group: 'Limits',
     description: 'how long reading the snapshot may take at most',
     default: '1h',
     parse: parseDuration,
@@ -131,7 +122,6 @@ export const SETTINGS = {
     flag: 'health-silence',
     value: 'DURATION',
     env: 'BACKUP_HEALTH_SILENCE',
-    group: 'Limits',
     description:
       'how long the server that sends the snapshot may not respond before reading is aborted; a new leader is then tried',
     default: '3s',
@@ -141,7 +131,6 @@ export const SETTINGS = {
     flag: 'stall',
     value: 'DURATION',
     env: 'BACKUP_STALL',
-    group: 'Limits',
     description: 'how long the snapshot may make no progress before the run is aborted',
     default: '30s',
     parse: parseDuration,
@@ -150,7 +139,6 @@ export const SETTINGS = {
     flag: 'min-rate',
     value: 'SIZE',
     env: 'BACKUP_MIN_RATE',
-    group: 'Limits',
     description: 'bytes per second below which the run is aborted; 0 for no limit',
     default: '100kB',
     parse: parseBytes,

@@ -1,5 +1,6 @@
-import type { HelpConfiguration } from 'commander';
+import { Help, type Command, type HelpConfiguration, type Option } from 'commander';
 import { styleText } from 'node:util';
+import { FAILURES } from './failure.ts';
 import { breakCommand, WIDTH, wrap } from './layout.ts';
 
 /** An example in `--help`. */
@@ -10,12 +11,29 @@ export interface Example {
   readonly command: string;
 }
 
-/** What `--help` prints below the flags. */
+/** What `--help` prints besides the usage and the flags. */
 export interface HelpText {
   /** Paragraphs, one on each line. */
   readonly details?: string | undefined;
   readonly examples?: readonly Example[] | undefined;
+  /** The topics that apply, which it names last. */
+  readonly topics?: readonly HelpTopic[] | undefined;
 }
+
+/** A page of `help NAME`, for what several commands share. */
+export interface HelpTopic extends HelpText {
+  readonly name: string;
+  /** What it is about, on one line. */
+  readonly summary: string;
+  /** Its flags or codes, each with its description. */
+  readonly items: () => readonly (readonly [term: string, description: string])[];
+}
+
+/** Lines of the longest page of help. */
+export const MAX_HELP_LINES = 80;
+
+/** The `helpGroup` of a flag that only a topic shows. Unlike a hidden flag, it is still completed, and suggested after a typo. */
+export const IN_TOPIC = 'In a topic:';
 
 /** A longer flag gets a line of its own, which leaves room for the descriptions. */
 const MAX_TERM = 24;
@@ -24,28 +42,89 @@ const MAX_TERM = 24;
 export const HELP_LAYOUT: HelpConfiguration = {
   helpWidth: WIDTH,
   styleTitle: bold,
-  formatItem: (term, longest, description) => {
-    const indent = Math.min(longest, MAX_TERM) + 4;
-    if (term.length <= MAX_TERM) return wrap(description, indent, `  ${term}`).trimEnd();
-    return `  ${term}\n${wrap(description, indent)}`.trimEnd();
-  },
+  formatItem,
+  formatItemList: (heading, items, helper) =>
+    heading === IN_TOPIC ? [] : Help.prototype.formatItemList.call(helper, heading, items, helper),
 };
+
+function formatItem(term: string, longest: number, description: string): string {
+  const indent = Math.min(longest, MAX_TERM) + 4;
+  if (term.length <= MAX_TERM) return wrap(description, indent, `  ${term}`).trimEnd();
+  return `  ${term}\n${wrap(description, indent)}`.trimEnd();
+}
+
+function formatItems(items: ReturnType<HelpTopic['items']>): string {
+  const longest = Math.max(...items.map(([term]) => term.length));
+  return items.map(([term, description]) => formatItem(term, longest, description)).join('\n');
+}
 
 function bold(text: string): string {
   return styleText('bold', text, { validateStream: false });
 }
 
-/** Details and examples for `addHelpText`. They are formatted only when help is shown. */
-export function helpText({ details, examples = [] }: HelpText): () => string {
+/** Gives a command its help: the details before its flags, examples and topics after them. They are formatted only when shown. */
+export function explain(command: Command, { details, ...rest }: HelpText): Command {
+  const createHelp = command.createHelp.bind(command);
+  // Not in the description itself, which shell completion prints on one line.
+  const commandDescription = (): string => introduction(command.description(), details);
+  command.createHelp = () => Object.assign(createHelp(), { commandDescription });
+  return command.addHelpText('after', () => helpText(rest, rootOf(command).name())());
+}
+
+function rootOf(command: Command): Command {
+  return command.parent === null ? command : rootOf(command.parent);
+}
+
+function introduction(summary: string, details: string | undefined): string {
+  const first = summary.charAt(0).toUpperCase() + summary.slice(1) + (summary.endsWith('.') ? '' : '.');
+  return [wrap(first, 0), ...paragraphsOf(details)].join('\n\n');
+}
+
+function paragraphsOf(details: string | undefined): string[] {
+  return details?.split(/\n+/).map((paragraph) => wrap(paragraph, 0)) ?? [];
+}
+
+/** Details, examples and topics for `addHelpText`. */
+export function helpText({ details, examples = [], topics = [] }: HelpText, program = ''): () => string {
   return () => {
-    const paragraphs = details?.split(/\n+/).map((paragraph) => wrap(paragraph, 0)) ?? [];
     const shown = examples.map(
       ({ comment, command }) => `${wrap(comment, 4, '  #')}\n${breakCommand(command, '  ')}`,
     );
+    const named = formatItems(topics.map(({ name, summary }) => [name, summary]));
     const parts = [
-      ...paragraphs,
+      ...paragraphsOf(details),
       ...(shown.length === 0 ? [] : [`${bold('Examples:')}\n${shown.join('\n\n')}`]),
+      ...(topics.length === 0 ? [] : [`${bold(`More, with ${program} help TOPIC:`)}\n${named}`]),
     ];
     return parts.map((part) => `\n${part}`).join('\n');
+  };
+}
+
+/** Makes `help NAME` print each topic. Call it after the program is configured. */
+export function addTopics(program: Command, topics: readonly HelpTopic[]): void {
+  for (const { name, summary, details, items, ...rest } of topics) {
+    const page = program.command(name, { hidden: true }).action(() => page.help());
+    const formatHelp = (): string =>
+      `${introduction(summary, details)}\n\n${formatItems(items())}\n${helpText(rest, program.name())()}`.trimEnd() +
+      '\n';
+    page.configureHelp({ formatHelp });
+  }
+}
+
+/** Flags as the items of a topic. */
+export function itemsOf(options: readonly Option[]): ReturnType<HelpTopic['items']> {
+  return options.map(({ flags, description }) => [flags, description]);
+}
+
+/** The topic `exit-codes`, with those codes for which `isUsed` is true. */
+export function exitCodesTopic(isUsed: (exit: number) => boolean): HelpTopic {
+  return {
+    name: 'exit-codes',
+    summary: 'what each exit code means',
+    details: 'Success is 0. An error shows the name of its code.',
+    items: () =>
+      Object.entries(FAILURES)
+        .filter(([, { exit }]) => isUsed(exit))
+        .map(([code, { exit, means }]) => [`${String(exit).padStart(2)}  ${code}`, means]),
   };
 }

@@ -1,3 +1,5 @@
+import { joinWords, toned, type Words } from './words.ts';
+
 /** Columns that every terminal has. */
 export const WIDTH = 80;
 
@@ -24,19 +26,30 @@ export function breakCommand(command: string, indent: string): string {
   return lines.map((line) => indent + line).join(' \\\n');
 }
 
+type Rows = readonly (readonly string[])[];
+
 /** Rows in columns of equal width. */
-export function table(rows: readonly (readonly string[])[]): string {
+export function table(rows: Rows): string {
+  return aligned(rows)
+    .map((cells) => cells.join('  ').trimEnd())
+    .join('\n');
+}
+
+/** A table whose first row is its heading. On a terminal its last column is wrapped, so that it fits {@link WIDTH}. */
+export function listing(rows: Rows, isTerminal: boolean): Words {
+  const [heading = '', ...lines] = aligned(rows).map((cells) => {
+    if (!isTerminal) return cells.join('  ').trimEnd();
+    const start = [...cells.slice(0, -1), ''].join('  ');
+    return wrap(cells.at(-1)?.trim() ?? '', start.length, start).trimEnd();
+  });
+  return joinWords([toned('heading', heading), ...lines], '\n');
+}
+
+function aligned(rows: Rows): string[][] {
   const widths = (rows[0] ?? []).map((_head, column) =>
     rows.reduce((width, row) => Math.max(width, row[column]?.length ?? 0), 0),
   );
-  return rows
-    .map((row) =>
-      row
-        .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-        .join('  ')
-        .trimEnd(),
-    )
-    .join('\n');
+  return rows.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)));
 }
 
 /** Replaces control characters: messages quote servers, which must not control the terminal. */

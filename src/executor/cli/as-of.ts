@@ -8,7 +8,6 @@ import { versionsHint } from './versions-hint.ts';
 /** It has no variable: an older executor would ignore that, and use another backup. It refuses a flag that it does not know. */
 const AS_OF: CommandOption = {
   flags: '--as-of <time>',
-  group: 'Choosing a backup',
   description:
     'read a versioned S3 bucket as it was before this time, such as 2026-12-18T09:30:00Z: later deletions, overwrites and new objects do not count',
 };

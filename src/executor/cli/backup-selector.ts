@@ -15,14 +15,12 @@ export const BACKUP_ARGUMENT = {
 /** The option of commands that take {@link LATEST}. */
 export const BEFORE: CommandOption = {
   flags: '--before <time>',
-  group: 'Choosing a backup',
   description: `with ${LATEST}: the newest backup that was finished before it, such as 2026-12-18T09:30:00Z`,
 };
 
 /** The option of commands that can do without a manifest. */
 export const WITHOUT_MANIFEST: CommandOption = {
   flags: '--without-manifest',
-  group: 'Choosing a backup',
   description: 'with a key: accept a backup of ours whose manifest is missing or invalid',
 };
 

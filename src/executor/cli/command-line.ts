@@ -1,91 +1,73 @@
 import { Option, type Command as Program } from 'commander';
-import { SETTING_GROUPS, type SettingGroup } from '../../api/setting.ts';
-import { NOTIFY_VARIABLES } from '../../api/notify.ts';
 import { SETTINGS, type Setting, type SettingName } from '../../api/settings.ts';
-import { Failure, FAILURES } from '../../base/failure.ts';
-import { HELP_LAYOUT, helpText } from '../../base/help.ts';
-import { wrap } from '../../base/layout.ts';
+import { Failure } from '../../base/failure.ts';
+import { addTopics, explain, HELP_LAYOUT, IN_TOPIC } from '../../base/help.ts';
 import { isMeantAsRule, nearestTo } from '../config/misspelt-settings.ts';
 import type { GivenFlags } from '../config/settings.ts';
-import { OUTPUT_SETTINGS, STORE_SETTINGS, type Command, type CommandOption } from './command.ts';
-import { withFlagWording } from './flag-wording.ts';
+import { OUTPUT_SETTINGS, type Command, type CommandOption } from './command.ts';
+import {
+  describedOption,
+  EXIT_CODES,
+  HIDDEN_SETTINGS,
+  SETTINGS_TOPICS,
+  type SettingsTopic,
+} from './help-topics.ts';
 import type { RunInput } from './run.ts';
 
 /** What a command line gives to a run. */
 export type ParsedLine = Pick<RunInput, 'argument' | 'flags' | 'options' | 'misspeltRule'>;
 
-const SHORT_FLAGS: Partial<Record<SettingName, string>> = { output: '-o, ', quiet: '-q, ', verbose: '-v, ' };
-
-const GROUPS_BY_VARIABLE = [
-  ['BAO_', 'OpenBao'],
-  ['REHEARSAL_', 'Sandbox'],
-  ['BACKUP_RETENTION', 'Retention'],
-] as const;
+const GENERAL = 'General:';
 
 /** Only a flag: in a variable or a shared file, it would also mark manual runs. */
 const SCHEDULED: CommandOption = {
   flags: '--scheduled',
   description: 'a timer or cron has started this run, so it reports success',
-  group: 'Monitoring',
 };
 
-/** Sets up the program itself: its help, and errors that are thrown. */
+/** Sets up the program itself: its help with the topics, and errors that are thrown. */
 export function describeProgram(program: Program): Program {
-  return program
+  const topics = [...SETTINGS_TOPICS, EXIT_CODES];
+  program
     .description('Backs up OpenBao. A backup exists only after it was verified.')
-    .configureHelp({ ...HELP_LAYOUT, optionDescription: describeOption })
-    .exitOverride()
-    .addHelpText(
-      'after',
-      helpText({
-        details:
-          'Every flag with a [VARIABLE] in its help can be given as that variable, or in the file of --config.',
-        examples: [
-          {
-            comment: 'Does this snapshot open?',
-            command: 'backup-executor rehearse ./any.snap --seal-file=/etc/openbao/openbao.hcl',
-          },
-          { comment: 'Test the login and the bucket', command: 'backup-executor check --config bao.yaml' },
-          { comment: 'Show the flags and examples of a command', command: 'backup-executor backup --help' },
-        ],
-      }),
-    )
-    .addHelpText('after', () => `\nExit codes:\n${exitCodes()}`);
+    .configureHelp({ ...HELP_LAYOUT, subcommandTerm: (command) => command.name() })
+    .helpCommand('help [name]', 'show the help of a command or a topic')
+    .exitOverride();
+  addTopics(program, topics);
+  return explain(program, {
+    details:
+      'Every flag with a [VARIABLE] in its help can be given as that variable, or in the file of --config.',
+    examples: [
+      {
+        comment: 'Does this snapshot open?',
+        command: 'backup-executor rehearse ./any.snap --seal-file=/etc/openbao/openbao.hcl',
+      },
+      { comment: 'Test the login and the bucket', command: 'backup-executor check --config bao.yaml' },
+      { comment: 'Show the flags and examples of a command', command: 'backup-executor backup --help' },
+    ],
+    topics,
+  });
 }
 
-function describeOption({ description }: Option): string {
-  return withFlagWording(description);
-}
-
-/** The codes that this program ends with; those of the operator are above them. */
-function exitCodes(): string {
-  return Object.entries(FAILURES)
-    .filter(([, { exit }]) => exit < FAILURES['kubernetes-unreachable'].exit)
-    .map(([code, { exit, means }]) => wrap(means, 26, `  ${String(exit).padStart(2)}  ${code}`))
-    .join('\n');
-}
-
-/** Adds a command with its flags in groups. */
+/** Adds a command. Its help shows its own flags, and names the topics with the others. */
 export function addCommand(
   program: Program,
   command: Command,
   run: (line: ParsedLine) => Promise<void>,
 ): void {
-  const { name, summary, argument, examples } = command;
+  const { name, summary, details, argument, examples, isHidden = false } = command;
   const names = [...command.settings, ...OUTPUT_SETTINGS];
-  const sub = program.command(name).description(summary);
-  const details = [command.details, describeUrls(command)].filter(Boolean).join('\n');
-  sub.addHelpText('after', helpText({ details: details || undefined, examples }));
+  // A single flag is not worth a look at another page.
+  const topics = SETTINGS_TOPICS.filter(
+    ({ settings }) => settings.filter((each) => names.includes(each)).length > 1,
+  );
+  const sub = program.command(name, { hidden: isHidden }).description(summary);
+  explain(sub, { details, examples, topics: [...topics, EXIT_CODES] });
   if (argument !== undefined) sub.argument(`[${argument.name}]`, argument.description, argument.default);
-  const options = [
-    ...ownOptions(command).map(({ flags, description, group = 'Options' }) => ({
-      option: new Option(flags, description),
-      group,
-    })),
-    ...names.map((setting) => ({ option: optionFor(setting), group: groupOf(setting) })),
-  ].sort((a, b) => SETTING_GROUPS.indexOf(a.group) - SETTING_GROUPS.indexOf(b.group));
-  for (const { option, group } of options) sub.addOption(option.helpGroup(`${group}:`));
-  sub.addHelpOption(new Option('-h, --help', 'show this help').helpGroup('General:'));
+  for (const own of ownOptions(command))
+    sub.addOption(new Option(own.flags, own.description).hideHelp(own.isHidden === true));
+  for (const setting of names) sub.addOption(optionFor(setting).helpGroup(headingOf(setting, topics)));
+  sub.addHelpOption(new Option('-h, --help', 'show this help').helpGroup(GENERAL));
   let misspeltRule: Failure | undefined;
   program.hook('preSubcommand', (_program, chosen) => {
     if (chosen === sub && name === 'backup') misspeltRule = admitMisspeltRules(sub, program.args);
@@ -112,7 +94,7 @@ function admitMisspeltRules(command: Program, words: readonly string[]): Failure
   if (first === undefined) return undefined;
   const nearest = nearestTo(first);
   return new Failure('config', `--${first}: is not a retention rule`, {
-    hint: nearest === undefined ? 'backup-executor backup --help lists them.' : `Write --${nearest}.`,
+    hint: nearest === undefined ? 'backup-executor help retention lists them.' : `Write --${nearest}.`,
   });
 }
 
@@ -120,25 +102,14 @@ function ownOptions({ options = [], notifies, settings }: Command): readonly Com
   return notifies === undefined || settings.includes('kind') ? options : [...options, SCHEDULED];
 }
 
-function describeUrls({ notifies }: Command): string | undefined {
-  if (notifies === undefined) return undefined;
-  const { success, failure } = NOTIFY_VARIABLES[notifies];
-  return `A scheduled run reports success to the URL in ${success}, and any run its failure to that in ${failure}.`;
-}
-
-function groupOf(name: SettingName): SettingGroup {
-  const { group, env }: Setting<unknown> = SETTINGS[name];
-  if (group !== undefined) return group;
-  if ((STORE_SETTINGS as readonly SettingName[]).includes(name)) return 'Store';
-  return GROUPS_BY_VARIABLE.find(([prefix]) => env.startsWith(prefix))?.[1] ?? 'Options';
+function headingOf(name: SettingName, topics: readonly SettingsTopic[]): string {
+  if (topics.some(({ settings }) => settings.includes(name))) return IN_TOPIC;
+  return (OUTPUT_SETTINGS as readonly SettingName[]).includes(name) ? GENERAL : 'Options:';
 }
 
 function optionFor(name: SettingName): Option {
   const setting: Setting<unknown> = SETTINGS[name];
-  const standard = setting.default === undefined ? '' : `; default: ${setting.default}`;
-  const value = setting.value === undefined ? '' : ` <${setting.value}>`;
-  const flags = `${SHORT_FLAGS[name] ?? ''}--${setting.flag}${value}`;
-  const option = new Option(flags, `${setting.description} [${setting.env}${standard}]`);
+  const option = describedOption(name).hideHelp(HIDDEN_SETTINGS.includes(name));
   // Commander keeps the sign of `-o=json`.
   if (name === 'output') option.argParser((text) => text.replace(/^=/, ''));
   // Commander keeps only the last of repeated flags.

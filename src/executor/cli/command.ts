@@ -1,6 +1,5 @@
 import type { NotifyingCommand } from '../../api/notify.ts';
 import type { ReportedResult } from '../../api/report.ts';
-import type { SettingGroup } from '../../api/setting.ts';
 import type { SettingName } from '../../api/settings.ts';
 import { TARGET_SETTINGS } from '../../api/target-settings.ts';
 import type { Failure } from '../../base/failure.ts';
@@ -13,8 +12,8 @@ export interface CommandOption {
   /** As commander writes it: `--dry-run` or `--wait <duration>`. */
   readonly flags: string;
   readonly description: string;
-  /** Its heading in `--help`; the default is `Options`. */
-  readonly group?: SettingGroup;
+  /** Whether it serves only the operator or the plugin, so that no help shows it. */
+  readonly isHidden?: true;
 }
 
 /** What a command works with. */
@@ -58,6 +57,8 @@ export interface CommandResult {
 export interface Command {
   readonly name: string;
   readonly summary: string;
+  /** Whether it serves only the operator, so that the help does not list it. */
+  readonly isHidden?: true;
   /** What `--help` prints below the summary. */
   readonly details?: string;
   readonly examples?: readonly Example[];
@@ -99,6 +100,15 @@ export const STORE_SETTINGS = [
 
 /** Settings that name the cluster's location in the store. */
 export const LOCATION_SETTINGS = ['namespace', 'cluster'] as const satisfies SettingName[];
+
+/** Settings of commands that start a sandbox. */
+export const SANDBOX_SETTINGS = [
+  'serverBinary',
+  'sealFile',
+  'unsealKeysFile',
+  'pluginDir',
+  'workDir',
+] as const satisfies SettingName[];
 
 /** Settings of every command. */
 export const OUTPUT_SETTINGS = [

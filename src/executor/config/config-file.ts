@@ -108,7 +108,7 @@ function unknownKey(path: string, key: string): Failure {
   const hint = isSecret
     ? 'Secrets do not belong in this file: put them into files of their own (token-file, credentials-dir), or into variables.'
     : nearest === undefined
-      ? 'Keys are the flags without their dashes: backup-executor backup --help lists them.'
+      ? 'Keys are the flags without their dashes: backup-executor --help leads to them.'
       : `Write ${nearest}.`;
   return new Failure('config', `--config: ${path} has the unknown key "${key}"`, { hint });
 }

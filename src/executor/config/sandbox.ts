@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { SPACE_FACTOR } from '../../api/cluster/rehearsal.ts';
 import { programName } from '../../api/product.ts';
-import type { SettingName, Settings } from '../../api/settings.ts';
+import type { Settings } from '../../api/settings.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { formatBytes } from '../../base/units.ts';
 import type { Health } from '../../openbao/node.ts';
@@ -14,15 +14,6 @@ import type { SandboxSettings } from '../operations/open-backup.ts';
 import { sandboxEnvironment } from './sandbox-environment.ts';
 import { isKeyFile, sealOfKeyFile, withRetiredKeys, type SealNeeds } from './sandbox-keys.ts';
 import { readSeal, requireAddress, requireReferences, requireType } from './sandbox-seal.ts';
-
-/** Settings of commands that start a sandbox. */
-export const SANDBOX_SETTINGS = [
-  'serverBinary',
-  'sealFile',
-  'unsealKeysFile',
-  'pluginDir',
-  'workDir',
-] as const satisfies SettingName[];
 
 /**
  * Reads the settings of a sandbox.

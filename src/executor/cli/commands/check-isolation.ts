@@ -12,6 +12,7 @@ const ANY_KEY = 'isolation';
 /** `check-isolation`: succeeds where the restored data of a live cluster can do no harm. */
 export const checkIsolationCommand: Command = {
   name: 'check-isolation',
+  isHidden: true,
   summary: 'check that this machine or pod is isolated, and cannot reach the store',
   details:
     'OpenBaoRestore runs it with the network of a member before it restores into a cluster with network.isolated.',

@@ -1,13 +1,18 @@
 import { describeCompared } from '../../../recovery/describe-compared.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
-import { SANDBOX_SETTINGS } from '../../config/sandbox.ts';
 import { compareContents, contentsOf, type Contents } from '../../inspect/compare.ts';
 import { sandboxOpener, type SettingsFor } from '../../operations/open-backup.ts';
 import { LATEST } from '../../repository/select.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { factsOf, openSource, selectFrom, type BackupSource } from '../backup-source.ts';
-import { LOCATION_SETTINGS, STORE_SETTINGS, type Command, type CommandInput } from '../command.ts';
+import {
+  LOCATION_SETTINGS,
+  SANDBOX_SETTINGS,
+  STORE_SETTINGS,
+  type Command,
+  type CommandInput,
+} from '../command.ts';
 import { sandboxSettingsFor } from '../sandbox-settings.ts';
 
 /** `compare`: shows how the contents of two backups differ. */

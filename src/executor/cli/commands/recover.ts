@@ -5,7 +5,6 @@ import type { Found, RecoveredFolder } from '../../../api/recovered-folder.ts';
 import { requireFolderFlags, type FolderFlags } from '../../../recovery/recover-folder.ts';
 import { Failure, type FailureCode } from '../../../base/failure.ts';
 import { writePrivateFile } from '../../../base/private-file.ts';
-import { SANDBOX_SETTINGS } from '../../config/sandbox.ts';
 import { sandboxOpener, type SettingsFor } from '../../operations/open-backup.ts';
 import { searchFolder, searchSecret } from '../../operations/recover/recover.ts';
 import { backupsToSearch, findPreRestore } from '../../operations/recover/backups.ts';
@@ -16,6 +15,7 @@ import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { candidatesOf, openSource } from '../backup-source.ts';
 import {
   LOCATION_SETTINGS,
+  SANDBOX_SETTINGS,
   SERVER_SETTINGS,
   STORE_SETTINGS,
   type Command,
@@ -76,8 +76,13 @@ export const recoverCommand: Command = {
     {
       flags: '--for <key>',
       description: 'encrypt the secret for the program that gave this key: kubectl openbao recover',
+      isHidden: true,
     },
-    { flags: '--envelope <format>', description: 'with --for: the format of the encrypted secret, jwe' },
+    {
+      flags: '--envelope <format>',
+      description: 'with --for: the format of the encrypted secret, jwe',
+      isHidden: true,
+    },
   ],
   examples: [
     {

@@ -7,14 +7,13 @@ import { asFailure, Failure } from '../../../base/failure.ts';
 import { formatDuration } from '../../../base/units.ts';
 import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
 import { isForeignKey } from '../../../archive/foreign-key.ts';
-import { SANDBOX_SETTINGS } from '../../config/sandbox.ts';
 import { rehearse } from '../../operations/rehearse/rehearse.ts';
 import { summarizeBackups } from '../../repository/inventory.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { backupsToTry, LATEST, type BackupSelector } from '../../repository/select.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { candidatesOf, openSource } from '../backup-source.ts';
-import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { LOCATION_SETTINGS, SANDBOX_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { sandboxSettingsFor } from '../sandbox-settings.ts';
 import { withOlder } from '../rehearse-older.ts';
 
