@@ -1,4 +1,4 @@
-import { removeOrphans } from './servers/orphans.ts';
+import { removeOrphans } from '../scripts/orphans.ts';
 
 /** Jest calls this once after tests that need servers. */
 export default removeOrphans;
