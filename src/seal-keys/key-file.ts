@@ -13,6 +13,9 @@ export { RETIRED_PREFIX };
 /** Static seal keys by their names in the Secret. `key` is the current one. */
 export type KeyEntries = Readonly<Record<string, Buffer>> & { readonly key: Buffer };
 
+/** Seal keys by their names in a Secret, which may lack the current one. */
+export type SomeKeys = Readonly<Record<string, Buffer>>;
+
 /** The key file: a manifest of the Secret with all seal keys of a cluster. */
 export interface SealKeyFile {
   /** Name of the Secret; undefined if the file has only a bare key. */
@@ -34,14 +37,31 @@ export function keysInData(data: Readonly<Record<string, string>> = {}): Record<
 }
 
 /** Keys as the `data` of a Secret. */
-export function dataOfKeys(keys: Readonly<Record<string, Buffer>>): Record<string, string> {
+export function dataOfKeys(keys: SomeKeys): Record<string, string> {
   return mapValues(keys, (key) => key.toString('base64'));
 }
 
 /** The distinct keys by their IDs, the current one first. */
-export function keysById({ key, ...others }: Readonly<Record<string, Buffer>>): Map<string, Buffer> {
+export function keysById({ key, ...others }: SomeKeys): Map<string, Buffer> {
   const all = [...(key === undefined ? [] : [key]), ...Object.values(others)];
   return new Map(all.map((bytes) => [digestOf(bytes), bytes]));
+}
+
+/** The IDs of keys, the current one first. */
+export function idsIn(keys: SomeKeys): string[] {
+  return [...keysById(keys).keys()];
+}
+
+/** The IDs whose keys are in none of the sets. */
+export function lacking(ids: readonly string[], ...sets: readonly SomeKeys[]): string[] {
+  return ids.filter((id) => !sets.some((keys) => keysById(keys).has(id)));
+}
+
+/** `keys`, plus the keys that only `others` have as retired ones. */
+export function withRetired(keys: KeyEntries, ...others: readonly SomeKeys[]): KeyEntries {
+  const known = keysById(keys);
+  const more = others.flatMap((other) => [...keysById(other)]).filter(([id]) => !known.has(id));
+  return { ...keys, ...Object.fromEntries(more.map(([id, key]) => [RETIRED_PREFIX + id, key])) };
 }
 
 /**

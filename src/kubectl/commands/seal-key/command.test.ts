@@ -13,12 +13,9 @@ import { labelsOf } from '../../../model/names.ts';
 import { SERVER } from '../../../model/server-pod.ts';
 import { OTHER_KEYS, SEALED_BY } from '../../../seal-keys/volume-keys.ts';
 import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
-import { describeLoad } from '../../render/seal-key-load.ts';
-import type { ReadMemberKeys } from '../../state/member-keys.ts';
-import { readSealKeyFile } from '../../state/seal-key-file.ts';
-import { readSealKeyState } from '../../state/seal-key-state.ts';
-import { findKeyOwner, loadSealKeys } from './load.ts';
-import { untilKeyNoticed } from './notify.ts';
+import { describeLoad } from './describe-load.ts';
+import { readSealKeyState, readSealKeyFile, type ReadMemberKeys } from './read.ts';
+import { findKeyOwner, loadSealKeys, untilKeyNoticed } from './load.ts';
 import { saveSealKeys } from './save.ts';
 
 const [right, wrong, newer] = [aSealKey('right'), aSealKey('wrong'), aSealKey('newer')];

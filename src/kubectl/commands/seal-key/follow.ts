@@ -12,7 +12,7 @@ import { keyIdIn, retiredKeysIn, rotationIn } from '../../../seal-keys/keys.ts';
 import { kubectlCommand, type Access } from '../../connection/access.ts';
 import { warnIfInterrupted } from '../../jobs/interrupted.ts';
 import type { Progress } from '../../jobs/wait-for-job.ts';
-import { notifyOperator } from './notify.ts';
+import { notifyOperator } from './secret.ts';
 
 type Cluster = Stored<OpenBaoCluster>;
 

@@ -1,30 +1,41 @@
 import { Command } from 'commander';
-import { keysInData, type KeyEntries, type SealKeyFile } from '../../../seal-keys/key-file.ts';
+import { backupTable } from '../../../api/backup-rows.ts';
+import { choiceAnnotation } from '../../../api/cluster/init-from.ts';
+import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { digestOf } from '../../../base/digest.ts';
 import { Failure } from '../../../base/failure.ts';
 import { helpText } from '../../../base/help.ts';
+import { shellWord } from '../../../base/shell.ts';
+import { sleep } from '../../../base/time.ts';
 import { isRefusal } from '../../../kube/failure.ts';
-import { LOADED } from '../../../seal-keys/keys.ts';
-import { kubectlCommand, type Access } from '../../connection/access.ts';
-import { KeyLacking, keysAfterEmptyReturn, keysAfterLoad } from '../../diagnosis/seal-key-load.ts';
+import type { Stored } from '../../../kube/object.ts';
+import { OpenBaoClusters } from '../../../model/clusters.ts';
 import {
   idsIn,
-  inKnownEncoding,
-  keysOfMember,
-  keysOfSecret,
+  keysInData,
   lacking,
-  type FoundKeys,
-} from '../../diagnosis/seal-key-sources.ts';
-import { describeLoad, type LoadedKeys } from '../../render/seal-key-load.ts';
+  type KeyEntries,
+  type SealKeyFile,
+} from '../../../seal-keys/key-file.ts';
+import { LOADED } from '../../../seal-keys/keys.ts';
+import { inKnownEncoding, keysAfterLoad } from '../../../seal-keys/load.ts';
+import { keysOfSecret, managerOf, type FoundKeys, type SealKeyState } from '../../../seal-keys/state.ts';
+import { kubectlCommand, type Access } from '../../connection/access.ts';
+import { reportsMissingKey } from '../../diagnosis/advice-on-data.ts';
+import { listBackups } from '../../jobs/list.ts';
+import type { Progress } from '../../jobs/wait-for-job.ts';
 import { listClusters } from '../../state/find-cluster.ts';
-import { memberKeyReader, type ReadMemberKeys } from '../../state/member-keys.ts';
-import { readSealKeyFile } from '../../state/seal-key-file.ts';
-import { readSealKeyState, type KeyOwner, type SealKeyState } from '../../state/seal-key-state.ts';
-import { managerOf } from '../../state/secret-manager.ts';
 import type { Context } from '../context.ts';
-import { notifyOperator, untilKeyNoticed } from './notify.ts';
-import { showOlderBackups } from './older.ts';
-import { storeForMembers, storeSealKeys } from './secret.ts';
+import { describeLoad, loadFailure, type LoadedKeys } from './describe-load.ts';
+import {
+  keysOfMember,
+  memberKeyReader,
+  readSealKeyFile,
+  readSealKeyState,
+  type KeyOwner,
+  type ReadMemberKeys,
+} from './read.ts';
+import { notifyOperator, storeForMembers, storeSealKeys } from './secret.ts';
 
 /** The flags of `seal-key load`. `--cluster` is taken: it is a global flag of kubectl. */
 interface LoadFlags {
@@ -66,7 +77,7 @@ export function sealKeyLoadCommand({ connect, output, log, signal }: Context): C
       const state = await readSealKeyState(access, await findKeyOwner(access, flags.for, file), readMember);
       const loaded = await loadSealKeys(access, state, file ?? readMember, flags.add === true).catch(
         async (error: unknown) => {
-          if (file && error instanceof KeyLacking)
+          if (file && error instanceof Failure && error.reason === 'KeyLacking')
             await showOlderBackups(access, state, inKnownEncoding(state, file), { log, signal });
           throw error;
         },
@@ -152,13 +163,10 @@ async function storeFound(
   found: FoundKeys,
   onlyAdd: boolean,
 ): ReturnType<typeof storeSealKeys> {
-  const { names } = state;
-  const secret = state.secret ?? undefined;
-  // A managed Secret has a source, which would bring its key back.
-  const isOwn = secret !== undefined && managerOf(secret.metadata) === undefined;
-  const saved = isOwn ? keysAfterEmptyReturn(state, found, onlyAdd) : undefined;
-  const stored = await storeSealKeys(client, names, secret, saved ?? keysAfterLoad(state, found, onlyAdd));
-  if (saved !== undefined) await storeForMembers(client, names, stored.keys);
+  const plan = keysAfterLoad(state, found.keys, onlyAdd);
+  if ('reason' in plan) throw loadFailure(plan, state, found);
+  const stored = await storeSealKeys(client, state.names, state.secret ?? undefined, plan.keys);
+  if (plan.replacesGeneratedKey) await storeForMembers(client, state.names, stored.keys);
   return stored;
 }
 
@@ -176,4 +184,57 @@ function replacedIn({ secret }: SealKeyState, keys: KeyEntries): string | undefi
 /** The operator also finds the key at its next resync. */
 function leaveToResync(error: unknown): void {
   if (!isRefusal(error, 'Forbidden', 'NotFound')) throw error;
+}
+
+/** Backups that are shown. */
+const SHOWN = 5;
+
+/** Shows the backups that a key file opens, to a user whose file lacks the key of the latest one. A failure is only noted. */
+async function showOlderBackups(
+  access: Access,
+  { cluster, hasData }: SealKeyState,
+  { keys, source }: FoundKeys,
+  progress: Progress,
+): Promise<void> {
+  if (cluster === undefined || hasData) return;
+  const { log } = progress;
+  const { backups = [] } =
+    (await listBackups(access, cluster, progress).catch((error: unknown) => {
+      if (!(error instanceof Failure)) throw error;
+      log(`warning: cannot look for older backups that ${source} opens: ${error.message}`);
+    })) ?? {};
+  const opened = backups.filter(({ sealKeyId = '' }) => idsIn(keys).includes(sealKeyId));
+  const newest = opened.findLast(({ kind }) => kind !== 'pre-restore');
+  if (newest === undefined) return;
+  const { metadata } = cluster;
+  const choice = shellWord(`${choiceAnnotation(metadata)}=${newest.key}`);
+  log(`${source} opens ${opened.length} older backup(s). The newest:\n${backupTable(opened.slice(-SHOWN))}`);
+  log(
+    'If the newer file is lost, start with one of them, without what was written since. Choose it, and then load this file again:',
+  );
+  log(`  ${kubectlCommand(access, `annotate openbaocluster ${metadata.name} --overwrite ${choice}`)}`);
+}
+
+/** Milliseconds between two reads of the status. */
+const POLL_INTERVAL = 500;
+
+/** Reads of the status: a reconcile takes a second or two, and the operator may be down. */
+const POLLS = 30;
+
+/**
+ * Waits until the status no longer asks for a seal key, so that `status` does not advise another load.
+ * @returns false after a timeout
+ */
+export async function untilKeyNoticed(
+  { client }: Pick<Access, 'client'>,
+  { metadata }: Pick<Stored<OpenBaoCluster>, 'metadata'>,
+  signal: AbortSignal,
+  pause = sleep,
+): Promise<boolean> {
+  for (let poll = 0; poll < POLLS; poll += 1) {
+    const cluster = await client.get(OpenBaoClusters, metadata, signal);
+    if (cluster === undefined || !reportsMissingKey(cluster)) return true;
+    await pause(POLL_INTERVAL, signal);
+  }
+  return false;
 }

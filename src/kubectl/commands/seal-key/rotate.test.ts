@@ -10,7 +10,7 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { ROTATION } from '../../../seal-keys/rotation.ts';
 import { digestOf } from '../../../seal-keys/keys.ts';
 import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
-import { readSealKeyFile } from '../../state/seal-key-file.ts';
+import { readSealKeyFile } from './read.ts';
 import { readRotationState } from './follow.ts';
 import { rotateSealKey } from './rotate.ts';
 

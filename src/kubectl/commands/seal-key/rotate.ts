@@ -5,8 +5,9 @@ import { specOf, type OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import {
   dataOfKeys,
   formatSealKeyFile,
-  keysById,
   keysInData,
+  lacking,
+  withRetired,
   type KeyEntries,
 } from '../../../seal-keys/key-file.ts';
 import { Failure } from '../../../base/failure.ts';
@@ -18,16 +19,15 @@ import { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { namesOf } from '../../../model/names.ts';
 import { manualKeyField, nextKeyName, REQUESTED } from '../../../seal-keys/rotation.ts';
-import { digestOf, keyIdIn, RETIRED_PREFIX } from '../../../seal-keys/keys.ts';
+import { digestOf, keyIdIn } from '../../../seal-keys/keys.ts';
+import { isNextKeySet, keysOfBackups, managerOf } from '../../../seal-keys/state.ts';
 import { kubectlCommand, type Access } from '../../connection/access.ts';
-import { keysOfBackups, lacking, withRetired } from '../../diagnosis/seal-key-sources.ts';
 import type { Progress } from '../../jobs/wait-for-job.ts';
 import { findCluster } from '../../state/find-cluster.ts';
-import { readSealKeyFile } from '../../state/seal-key-file.ts';
-import { managerOf } from '../../state/secret-manager.ts';
 import { clusterCommand, type Context } from '../context.ts';
 import { describePause, followRotation, readRotationState, type RotationResult } from './follow.ts';
-import { notifyOperator } from './notify.ts';
+import { notifyOperator } from './secret.ts';
+import { readSealKeyFile } from './read.ts';
 
 /** `kubectl openbao seal-key rotate`. */
 export function sealKeyRotateCommand({ connect, process, output, log, signal }: Context): Command {
@@ -154,10 +154,8 @@ function requireKey(
 function chooseKeys(secret: Stored<Secret>, file: string, saved: KeyEntries | undefined): KeyEntries {
   const present = keysInData(secret.data);
   if (saved === undefined) return withRetired({ key: randomBytes(32) }, present);
-  const earlier = [...keysById(present)];
+  if (isNextKeySet(saved, present)) return saved;
   const id = digestOf(saved.key);
-  const isUnused = earlier.every(([one, key]) => one !== id && saved[`${RETIRED_PREFIX}${one}`]?.equals(key));
-  if (isUnused && saved.key.length === 32) return saved;
   const content =
     id === keyIdIn(secret) ? `has the current key ${id}, and no rotation is under way` : 'has other keys';
   throw new Failure('config', `--file: ${file} exists, and ${content}`, {

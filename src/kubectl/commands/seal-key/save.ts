@@ -1,31 +1,29 @@
 import type { Command } from 'commander';
-import { formatSealKeyFile, keysInData, type KeyEntries } from '../../../seal-keys/key-file.ts';
+import {
+  formatSealKeyFile,
+  keysInData,
+  idsIn,
+  lacking,
+  type KeyEntries,
+} from '../../../seal-keys/key-file.ts';
 import { digestOf } from '../../../base/digest.ts';
 import { helpText } from '../../../base/help.ts';
 import { writeNewFile } from '../../../base/new-file.ts';
 import { nextKeyName } from '../../../seal-keys/rotation.ts';
-import type { Access, Reader } from '../../connection/access.ts';
 import {
-  describeKeys,
-  idsIn,
+  configuredIds,
   keysOfBackups,
-  keysOfMember,
   keysOfSecret,
-  lacking,
-  withRetired,
-  type SomeKeys,
-} from '../../diagnosis/seal-key-sources.ts';
+  keysToSave,
+  previousEntry,
+  type SealKeyState,
+} from '../../../seal-keys/state.ts';
+import type { Access, Reader } from '../../connection/access.ts';
 import { wrap } from '../../render/text.ts';
 import { findCluster } from '../../state/find-cluster.ts';
 import { readSecretIfAllowed } from '../../state/if-allowed.ts';
-import { memberKeyReader, type ReadMemberKeys } from '../../state/member-keys.ts';
-import {
-  configuredIds,
-  previousEntry,
-  readSealKeyState,
-  type SealKeyState,
-} from '../../state/seal-key-state.ts';
 import { clusterCommand, type Context } from '../context.ts';
+import { keysOfMember, memberKeyReader, readSealKeyState, type ReadMemberKeys } from './read.ts';
 
 /** `kubectl openbao seal-key save`. */
 export function sealKeySaveCommand({ connect, output, log, signal }: Context): Command {
@@ -80,8 +78,7 @@ export async function saveSealKeys(
     : 'The cluster has no key yet: see kubectl openbao status.';
   const { keys: found, source } = keysOfSecret(state) ?? (await keysOfMember(state, readMember, hint));
   const next = await readSecretIfAllowed(client, { namespace: names.namespace, name: nextKeyName(names) });
-  const requested = keysInData(next?.data);
-  const keys = withRetired(withRequested(found, requested), keysInData(secret?.data), requested);
+  const keys = keysToSave(state, found, keysInData(next?.data));
   writeNewFile(file, formatSealKeyFile(names.unsealKey, keys));
   const warnings = [
     ...warningsOn(state, keys),
@@ -96,16 +93,7 @@ export async function saveSealKeys(
   };
 }
 
-/** The key of a pending rotation becomes the current one. Otherwise loading the file later would rotate back to the old key. */
-function withRequested(found: KeyEntries, requested: SomeKeys): KeyEntries {
-  const { key } = requested;
-  if (key === undefined) return found;
-  const isPending =
-    lacking([digestOf(key)], found).length > 0 && lacking(idsIn(found), requested).length === 0;
-  return isPending ? withRetired({ ...requested, key }, found) : found;
-}
-
-function warningsOn(state: SealKeyState, keys: SomeKeys & { readonly key: Buffer }): string[] {
+function warningsOn(state: SealKeyState, keys: KeyEntries): string[] {
   const { spec, needed, hasData } = state;
   const older = lacking(keysOfBackups(state), keys).filter((id) => !configuredIds(spec).includes(id));
   const isPreviousElsewhere =
@@ -119,4 +107,11 @@ function warningsOn(state: SealKeyState, keys: SomeKeys & { readonly key: Buffer
     isPreviousElsewhere &&
       'the previous key of spec.unseal.config is not in the Secret: keep a copy of it too',
   ].filter((warning) => warning !== false);
+}
+
+/** `the key 1215f4fd`, or `the key 1215f4fd and 2 others`. */
+function describeKeys(keys: KeyEntries): string {
+  const others = idsIn(keys).length - 1;
+  const more = others === 0 ? '' : ` and ${others} other${others === 1 ? '' : 's'}`;
+  return `the key ${digestOf(keys.key)}${more}`;
 }

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { dataOfKeys, isSealKey, keysInData, type KeyEntries } from '../../../seal-keys/key-file.ts';
-import { digestOf } from '../../../base/digest.ts';
+import { dataOfKeys, keysInData, withRetired, type KeyEntries } from '../../../seal-keys/key-file.ts';
 import type { KubeClient } from '../../../kube/client.ts';
 import { isRefusal } from '../../../kube/failure.ts';
 import { Secret } from '../../../kube/kinds.ts';
@@ -8,8 +7,11 @@ import type { Ref, Stored } from '../../../kube/object.ts';
 import { KEPT, labelsOf, type ClusterNames } from '../../../model/names.ts';
 import { nextKeyName } from '../../../seal-keys/rotation.ts';
 import { LOADED } from '../../../seal-keys/keys.ts';
-import { withRetired } from '../../diagnosis/seal-key-sources.ts';
-import { managerOf } from '../../state/secret-manager.ts';
+import { dataAfterLoad } from '../../../seal-keys/load.ts';
+import { managerOf } from '../../../seal-keys/state.ts';
+import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
+import { OpenBaoClusters } from '../../../model/clusters.ts';
+import type { Access } from '../../connection/access.ts';
 
 type Client = Pick<KubeClient, 'get' | 'create' | 'replace' | 'delete'>;
 type Data = Readonly<Record<string, string>>;
@@ -35,7 +37,7 @@ export async function storeSealKeys(
   let aside = await client.get(Secret, ref);
   const keys = withRetired(planned, keysInData(aside?.data));
   const present = { ...before?.data };
-  const data = dataWith(keys, { ...aside?.data, ...present });
+  const data = dataAfterLoad(keys, { ...aside?.data, ...present });
   const isChanged = !isDeepStrictEqual(present, data);
   if (isChanged && before?.immutable === true) {
     aside = await setAside(client, ref, aside, data);
@@ -73,16 +75,6 @@ function setAside(
   return client.create(Secret, { metadata: { ...ref, annotations: KEPT }, data });
 }
 
-/** An entry that is no valid key may be a damaged copy of one, so it is kept too. */
-function dataWith(keys: KeyEntries, earlier: Data): Data {
-  const kept = Object.entries(earlier).flatMap(([name, value]) => {
-    const bytes = Buffer.from(value, 'base64');
-    if (!(name in keys)) return isSealKey(bytes) ? [] : [[name, value] as const];
-    return isSealKey(bytes) || value === '' ? [] : [[`invalid-${digestOf(bytes)}`, value] as const];
-  });
-  return { ...Object.fromEntries(kept), ...dataOfKeys(keys) };
-}
-
 function write(
   client: Client,
   { namespace, cluster, unsealKey: name }: ClusterNames,
@@ -98,4 +90,15 @@ function write(
   const metadata = { namespace, name, labels, annotations, ownerReferences };
   // Like the operator's own, so that applying an earlier file cannot overwrite the key.
   return client.create(Secret, { metadata, immutable: true, data });
+}
+
+/** Starts a reconcile by changing an annotation, since Secrets are not watched. */
+export async function notifyOperator(
+  { client }: Pick<Access, 'client'>,
+  { metadata }: Pick<Stored<OpenBaoCluster>, 'metadata'>,
+  annotation: string,
+  signal?: AbortSignal,
+): Promise<void> {
+  const annotations = { [annotation]: new Date().toISOString() };
+  await client.patch(OpenBaoClusters, metadata, { metadata: { uid: metadata.uid, annotations } }, signal);
 }

@@ -1,6 +1,10 @@
-import { RETIRED_PREFIX } from '../../seal-keys/key-file.ts';
-import type { SealKeyState } from '../state/seal-key-state.ts';
-import { breakCommand, wrap } from './text.ts';
+import { digestOf } from '../../../base/digest.ts';
+import { Failure } from '../../../base/failure.ts';
+import { breakCommand, wrap } from '../../../base/layout.ts';
+import { idsIn, RETIRED_PREFIX } from '../../../seal-keys/key-file.ts';
+import type { LoadRefusal } from '../../../seal-keys/load.ts';
+import type { FoundKeys, SealKeyState } from '../../../seal-keys/state.ts';
+import { emptyLocation, IF_DATA_EXPECTED } from '../../diagnosis/advice-on-init.ts';
 
 /** The result of `seal-key load`, also as JSON. It has no key. */
 export interface LoadedKeys {
@@ -65,7 +69,7 @@ function nextStep(
     return [`The OpenBaoCluster ${names.cluster} does not exist yet. ${data} Apply it, then see:`, status];
   }
   if (!hasData) return beforeData(names.cluster, verified, spec?.paused === true);
-  // A member that has started with a wrong key is labelled as empty, and a restart does not harm one that is.
+  // Restart empty members too: one that started with a wrong key looks the same.
   const sealed = members.filter((member) => member.sealed === true).map(({ pod }) => pod);
   if (!verified)
     return ['It is not known which key the data needs. Restart no member that serves, and see:', status];
@@ -91,4 +95,55 @@ function beforeData(
   return verified
     ? ['The operator restores the backup now, unless status shows another obstacle:', wait]
     : ['The operator continues with it:', status];
+}
+
+/** Words a refusal. The failure keeps its reason. */
+export function loadFailure(refusal: LoadRefusal, state: SealKeyState, { keys, source }: FoundKeys): Failure {
+  const { cluster, unsealKey } = state.names;
+  const failure = (message: string, hint: string): Failure =>
+    new Failure('config', message, { hint, reason: refusal.reason });
+  switch (refusal.reason) {
+    case 'NoCurrentKey':
+      return failure(
+        `--add: Secret ${unsealKey} has no current key`,
+        'Load the key of the cluster first, without --add.',
+      );
+    case 'KeepsGeneratedKey':
+      return failure(
+        `--add: ${cluster} has started empty with the new key ${refusal.current}, so ${source} would not open later backups`,
+        'Nothing was changed. Repeat without --add.',
+      );
+    case 'KeyLacking':
+      return failure(
+        `${source} has the key ${idsIn(keys).join(' and ')}, but ${nameOfData(state)} needs ${refusal.lacking.join(' and ')}`,
+        `Nothing was changed. Find the file with that key: its first lines name the IDs.${ifMemberServes(state)}`,
+      );
+    case 'Undecidable':
+      return failure(
+        `${source} has the key ${digestOf(keys.key)}, but the key ${refusal.current} was loaded before, and nothing shows yet which one ${cluster} needs`,
+        `Nothing was changed. With spec.initFrom, repeat once status asks for this key. Or, if the earlier file was wrong and you still have it, delete Secret ${unsealKey} first.`,
+      );
+    case 'KeyNotNeeded':
+      return failure(
+        `${source} has the key ${refusal.added.join(' and ')}, which ${cluster} does not need: it uses ${refusal.current} of Secret ${unsealKey}`,
+        `Nothing was changed. ${ifEmpty(state)} To restore a backup from elsewhere that needs this key, repeat with --add. To change the key, run seal-key rotate.`,
+      );
+  }
+}
+
+function nameOfData({ hasData, cluster }: SealKeyState): string {
+  return hasData ? 'the data' : `the backup ${cluster?.status?.initFrom?.backup ?? ''}`;
+}
+
+function ifMemberServes({ members }: SealKeyState): string {
+  return members.some(({ serves }) => serves)
+    ? ' Restart no member, and run this without a file to take the key from one.'
+    : '';
+}
+
+function ifEmpty({ cluster }: SealKeyState): string {
+  const location = emptyLocation(cluster);
+  return location === undefined
+    ? 'If the cluster has come back empty, repeat once status names the earlier backups.'
+    : `The cluster started EMPTY: there was no backup in ${location}. ${IF_DATA_EXPECTED}`;
 }
