@@ -25,7 +25,7 @@ import { wrap } from '../render/text.ts';
 import { readClusterState, type ClusterState } from '../state/cluster-state.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
 import { findAppliedCluster } from '../state/applied-cluster.ts';
-import { shownSpecOf } from '../state/shown-spec.ts';
+import { shownSpecOf } from '../../model/shown-spec.ts';
 import { clusterCommand, operatorNamespaceOption, type Context, type OperatorFlags } from './context.ts';
 
 /** The JSON output of `doctor`. */

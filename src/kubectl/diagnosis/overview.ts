@@ -6,7 +6,7 @@ import { failedRuns } from '../../health/history.ts';
 import { observeMembers, type Member } from '../../model/members.ts';
 import { memberSets, namesOf } from '../../model/names.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
-import { shownSpecOf, type ShownSpec } from '../state/shown-spec.ts';
+import { shownSpecOf, type ShownSpec } from '../../model/shown-spec.ts';
 import { adviceFor } from './advice.ts';
 import { hintOnReadiness, hintsFor } from './hints.ts';
 import { recentRestores } from './restores.ts';

@@ -3,7 +3,7 @@ import type { OldVolume, UnusableSecret } from '../../api/cluster/status.ts';
 import { namesOf, type ClusterNames } from '../../model/names.ts';
 import { kubectlCommand } from '../connection/access.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
-import { shownSpecOf, type ShownSpec } from '../state/shown-spec.ts';
+import { shownSpecOf, type ShownSpec } from '../../model/shown-spec.ts';
 
 /** A problem that the user has to fix. The fields are in the JSON output. */
 export interface Advice {

@@ -4,7 +4,7 @@ import type { Stored } from '../../kube/object.ts';
 import { problemOf, type Outcome } from '../../health/job-outcome.ts';
 import type { Access } from '../connection/access.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
-import { shownSpecOf } from '../state/shown-spec.ts';
+import { shownSpecOf } from '../../model/shown-spec.ts';
 import { checkJob, runForReport } from './check.ts';
 import { withCopy } from './use-copy.ts';
 import { failureOf, type Progress } from './wait-for-job.ts';

@@ -10,7 +10,7 @@ import type { KubeManifest } from '../../kube/object.ts';
 import { findCopy, keyInCopy } from '../../health/copies.ts';
 import { copyAccess } from '../../model/copy-volumes.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
-import { shownSpecOf } from '../state/shown-spec.ts';
+import { shownSpecOf } from '../../model/shown-spec.ts';
 
 /** The flag `--copy`. */
 export interface CopyFlag {

@@ -4,7 +4,7 @@ import { formatBytes } from '../../base/units.ts';
 import type { Stored } from '../../kube/object.ts';
 import { pendingInit } from '../diagnosis/advice-on-init.ts';
 import { hasOtherData, warningsAbout, type SelectedBackup } from '../state/choose-backup.ts';
-import { shownSpecOf } from '../state/shown-spec.ts';
+import { shownSpecOf } from '../../model/shown-spec.ts';
 import { ageOf, wrap } from './text.ts';
 
 /** Describes what a restore will do, before the user confirms it. */

@@ -9,7 +9,7 @@ import type { Stored } from '../../kube/object.ts';
 import { executorIn } from '../../health/job-failure.ts';
 import { kubectlCommand, type Access, type Reader } from '../connection/access.ts';
 import { findBackupCronJob } from './cron-jobs.ts';
-import { shownSpecOf } from './shown-spec.ts';
+import { shownSpecOf } from '../../model/shown-spec.ts';
 
 /**
  * The CronJob of backups, if it has the retention of the spec.

@@ -10,7 +10,7 @@ import { describeDoubt } from '../../health/doubts.ts';
 import { REPORT_LOST } from '../../health/job-outcome.ts';
 import { restoreAfter } from '../../model/restores.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
-import { shownSpecOf } from './shown-spec.ts';
+import { shownSpecOf } from '../../model/shown-spec.ts';
 
 type BackupStatus = NonNullable<NonNullable<OpenBaoCluster['status']>['backup']>;
 

@@ -9,7 +9,7 @@ import { sealKeysOf, type SealKeys } from '../../seal-keys/keys.ts';
 import { flagsTo, type Access, type Reader } from '../connection/access.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
 import { readOperatorStates, type OperatorState } from './operator.ts';
-import { shownSpecOf } from './shown-spec.ts';
+import { shownSpecOf } from '../../model/shown-spec.ts';
 
 /** A cluster and its related objects, as far as the user may read them. */
 export interface ClusterState {

@@ -1,4 +1,4 @@
-import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 
 /** The fields of a spec that are shown. */
 export interface ShownSpec {
