@@ -17,3 +17,17 @@ test('the changelog gives Artifact Hub only kinds of change that it accepts', ()
   expect(changes).not.toHaveLength(0);
   expect(changes.filter(({ kind }) => !KINDS.includes(kind))).toEqual([]);
 });
+
+test('the headings of the lists for everyone, Kubernetes and servers are in no change', () => {
+  const chart = describeRelease('name: chart', {
+    sample: 'kind: OpenBaoCluster',
+    changelog:
+      '## 1.0.0\n\n### Changed\n\n#### Everyone\n\n- If a,\n  do b.\n\n#### Servers\n\n- If c, do d.\n',
+    url: undefined,
+  });
+  const { annotations } = parse(chart) as { annotations: Record<string, string> };
+  expect(parse(annotations['artifacthub.io/changes'] ?? '')).toEqual([
+    { kind: 'changed', description: 'If a, do b.' },
+    { kind: 'changed', description: 'If c, do d.' },
+  ]);
+});

@@ -82,7 +82,7 @@ function withValue(values: string, path: readonly string[], value: string): stri
   return `${values.slice(0, node.range[0])}'${value}'${values.slice(node.range[1])}`;
 }
 
-/** The entries of the newest version. */
+/** The entries of the newest version, without the headings that group them within a kind. */
 function changesIn(changelog: string): { readonly kind: string; readonly description: string }[] {
   const newest = changelog.split(/^## /m)[1] ?? '';
   return newest
@@ -90,7 +90,10 @@ function changesIn(changelog: string): { readonly kind: string; readonly descrip
     .slice(1)
     .flatMap((part) => {
       const kind = part.slice(0, part.indexOf('\n')).toLowerCase();
-      const entries = part.split(/^- /m).slice(1);
+      const entries = part
+        .replaceAll(/^#### .*$/gm, '')
+        .split(/^- /m)
+        .slice(1);
       return entries.map((entry) => ({ kind, description: entry.replaceAll(/\s*\n\s*/g, ' ').trim() }));
     });
 }
