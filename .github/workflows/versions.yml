@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # One row for each minor version of docs/start/support.md. Tests run `version` and upgrade clusters to `next`.
+        # One row for each minor version of docs/start/installation.md. Tests run `version` and upgrade clusters to `next`.
         include:
           - { version: 2.4.4, next: 2.5.5 }
           # Members of 2.5 and of 2.6.0 to 2.6.2 lose each other's heartbeats.

@@ -30,7 +30,9 @@ const withoutEmptyLists = (value: unknown): unknown =>
 test('the oldest API server is the oldest version that the chart and the manual promise', async () => {
   const [, minor] = /^v(\d+\.\d+)/.exec(versionOf(IMAGES.oldestApiServer)) ?? [];
   expect(await readFile(join(CHART, 'Chart.yaml'), 'utf8')).toContain(`kubeVersion: '>=${minor}.0-0'`);
-  expect(await readFile(join(CHART, '../docs/start/support.md'), 'utf8')).toContain(`| ${minor} and newer |`);
+  expect(await readFile(join(CHART, '../docs/start/installation.md'), 'utf8')).toContain(
+    `| ${minor} and newer |`,
+  );
 });
 
 describe.each([IMAGES.oldestApiServer, IMAGES.newestApiServer].map((image) => [versionOf(image), image]))(

@@ -78,7 +78,7 @@ describe('the matrix of OpenBao versions', () => {
 
   test('has a row for each supported minor version', () => {
     const [, major = '', first, last] =
-      /\| (\d+)\.(\d+) to \1\.(\d+) +\|/.exec(read('docs/start/support.md')) ?? [];
+      /\| (\d+)\.(\d+) to \1\.(\d+) +\|/.exec(read('docs/start/installation.md')) ?? [];
     const minors = Array.from(
       { length: Number(last) - Number(first) + 1 },
       (_, index) => Number(first) + index,
