@@ -46,7 +46,7 @@ export function describePolicies({ policy, policies }: ReportedResult): string[]
       ? []
       : [
           '',
-          'Or, so that a stolen key cannot delete: this one for backups without retention,',
+          'Or, so that stolen bucket credentials cannot delete: this one for backups without retention,',
           policies.writer,
           '',
           'and this one for a backup-executor prune that runs elsewhere:',

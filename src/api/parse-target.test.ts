@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { Failure } from '../base/failure.ts';
+import { KUBERNETES, render, type Reader } from '../base/words.ts';
 import { namingProblem, parseTarget, type Naming } from './parse-target.ts';
 import { settingsFrom, targetFrom, TARGET_SETTINGS } from './target-settings.ts';
 
@@ -17,7 +18,15 @@ describe('parseTarget', () => {
   test('azure without storageAccount is refused, naming the field', () => {
     const parse = (): unknown => parseTarget({ provider: 'azure', bucket: 'backups' });
     expect(parse).toThrow(Failure);
-    expect(parse).toThrow('spec.backup.target.azure.storageAccount: is required for provider azure');
+    expect(parse).toThrow('target.azure.storageAccount: is required for provider azure');
+  });
+
+  test.each([
+    ['File', 'Write file.'],
+    ['minio', 'AWS, MinIO and other S3-compatible stores are s3.'],
+  ])('the provider %s is refused, naming the right one', (provider, hint) => {
+    const message = `target.provider: "${provider}" is not one of s3, gcs, azure, file`;
+    expect(() => parseTarget({ provider, bucket: 'b' })).toThrow(expect.objectContaining({ message, hint }));
   });
 
   test.each([
@@ -80,6 +89,7 @@ describe('the name of a bucket', () => {
     [{ bucket: 'backups/prod' }, 'Write bucket: backups and pathPrefix: prod.'],
     [{ ...azure, bucket: 'backups/prod' }, 'Write bucket: backups and pathPrefix: prod.'],
     [{ bucket: 'backups/a//b/', pathPrefix: 'c' }, 'Write bucket: backups and pathPrefix: a/b/c.'],
+    [{ bucket: '/mnt/backups' }, 'Write bucket: mnt and pathPrefix: backups.'],
     [{ bucket: 'backups/' }, 'Write bucket: backups.'],
     [{ bucket: 's3://backups' }, 'Write bucket: backups.'],
     [{ provider: 'gcs', bucket: 'gs://backups/prod' }, 'Write bucket: backups and pathPrefix: prod.'],
@@ -94,15 +104,32 @@ describe('the name of a bucket', () => {
   ])('is refused in %j', (target, hint) => {
     const problem = look(target);
     expect(problem?.field).toBe('bucket');
-    expect(problem?.hint).toMatch(hint);
+    expect(String(problem?.hint)).toMatch(hint);
   });
 
   test('is that of the container where there is one', () => {
     const container = { storageAccount: 'acct', container: 'backups/prod' };
-    expect(look({ ...azure, bucket: 'x', azure: container })).toMatchObject({
-      field: 'azure.container',
-      hint: 'Write azure.container: backups and pathPrefix: prod.',
-    });
+    const problem = look({ ...azure, bucket: 'x', azure: container });
+    expect(problem?.field).toBe('azure.container');
+    expect(String(problem?.hint)).toBe('Write azure.container: backups and pathPrefix: prod.');
+  });
+
+  test.each<[Partial<Naming>, string]>([
+    [{ bucket: 's3://b/prod' }, 'Set <target.bucket> to b and <target.pathPrefix> to prod.'],
+    [{ bucket: '/mnt/backups' }, 'For a folder, set <target.provider> to file.'],
+    [
+      { bucket: 'file:///mnt/b' },
+      'For a folder, set <target.provider> to file and <target.bucket> to /mnt/b.',
+    ],
+    [
+      { bucket: './b' },
+      'For a folder, set <target.provider> to file and <target.bucket> to its absolute path.',
+    ],
+    [{ bucket: '/backups', endpoint: 'http://minio:9000' }, 'Set <target.bucket> to backups.'],
+    [{ bucket: 's3://' }, 'Write only the name.'],
+  ])('has a fix for a machine in %j', (target, hint) => {
+    const nameOf: Reader['nameOf'] = (setting) => `<${KUBERNETES.nameOf(setting)}>`;
+    expect(render(look(target)?.hint ?? '', { place: 'machine', nameOf })).toBe(hint);
   });
 
   test.each<Partial<Naming>>([
@@ -134,7 +161,8 @@ describe('an endpoint', () => {
     ],
     [{ ...azure, endpoint: 'http://127.0.0.1:10000/acct/backups' }, 'http://127.0.0.1:10000/acct'],
   ])('that names the bucket again is refused: %j', (target, right) => {
-    expect(look(target)).toMatchObject({ field: 'endpoint', hint: `Write endpoint: ${right}.` });
+    expect(look(target)?.field).toBe('endpoint');
+    expect(String(look(target)?.hint)).toBe(`Write endpoint: ${right}.`);
   });
 
   test.each<Partial<Naming>>([

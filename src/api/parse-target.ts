@@ -1,32 +1,46 @@
+import type * as z from 'zod';
 import { Failure } from '../base/failure.ts';
 import { trimSlashes } from '../base/paths.ts';
 import { withPlainScheme } from '../base/urls.ts';
+import { byPlace, field, joinWords, words, type Words } from '../base/words.ts';
 import { conflictIn, type TargetProblem } from './target-rules.ts';
 import { targetSchema, withoutSecrets, type Target } from './target.ts';
+
+/** A field of a target. In Kubernetes a target may be at several paths, so the name begins with `target`. */
+const nameInTarget = (path: string): Words => field(`target.${path}`);
 
 /**
  * Checks a target and fills in its defaults.
  * @param nameOf what the user calls a field, from its path in the target, for messages
  * @throws {Failure} `config`, naming the first wrong field
  */
-export function parseTarget(
-  input: unknown,
-  nameOf: (path: string) => string = (path) => `spec.backup.target.${path}`,
-): Target {
-  const result = targetSchema.safeParse(input);
-  if (!result.success) {
-    const issue = result.error.issues[0];
-    throw new Failure(
-      'config',
-      `${nameOf(issue?.path.join('.') ?? '')}: ${issue?.message ?? 'is not valid'}`,
-    );
-  }
+export function parseTarget(input: unknown, nameOf: (path: string) => Words = nameInTarget): Target {
+  const failure = ({ field: path, description, hint }: TargetProblem): Failure =>
+    new Failure('config', words`${nameOf(path)}: ${description}`, { hint });
+  const result = targetSchema.safeParse(input, { reportInput: true });
+  if (!result.success) throw failure(schemaProblem(result.error.issues[0]));
   const target = result.data;
   const wrong = conflictIn(target) ?? namingProblem(target);
-  if (wrong !== undefined) throw new Failure('config', `${nameOf(wrong.field)}: ${wrong.description}`, wrong);
+  if (wrong !== undefined) throw failure(wrong);
   const { endpoint } = target;
   if (endpoint === undefined) return target;
   return { ...target, endpoint: withPlainScheme(withoutSecrets(endpoint)).replace(/\/+$/, '') };
+}
+
+function schemaProblem(issue: z.core.$ZodIssue | undefined): TargetProblem {
+  const path = issue?.path.join('.') ?? '';
+  if (issue?.code !== 'invalid_value') return { field: path, description: issue?.message ?? 'is not valid' };
+  const [given, values] = [String(issue.input), issue.values.map(String)];
+  const meant = values.find((value) => value.toLowerCase() === given.trim().toLowerCase());
+  const description = `"${given}" is not one of ${values.join(', ')}`;
+  if (meant !== undefined) return { field: path, description, hint: `Write ${meant}.` };
+  if (path !== 'provider') return { field: path, description };
+  const folder = byPlace({ machine: ' A folder is file.' });
+  return {
+    field: path,
+    description,
+    hint: words`AWS, MinIO and other S3-compatible stores are s3.${folder}`,
+  };
 }
 
 /** The fields of a target that lead to its bucket. */
@@ -35,7 +49,7 @@ export type Naming = Pick<Target, 'provider' | 'bucket' | 'endpoint' | 'pathPref
 /** A field that names the bucket in a wrong way. */
 export interface NamingProblem extends TargetProblem {
   readonly field: 'bucket' | 'azure.container' | 'endpoint';
-  readonly hint: string;
+  readonly hint: Words;
 }
 
 /**
@@ -47,30 +61,54 @@ export function namingProblem(target: Naming): NamingProblem | undefined {
   const { provider, bucket, azure } = target;
   if (provider === 'file') return undefined;
   const container = provider === 'azure' ? azure.container : undefined;
-  const field = container === undefined ? 'bucket' : 'azure.container';
+  const path = container === undefined ? 'bucket' : 'azure.container';
   const name = container ?? bucket;
-  const problem = addressInName(name, field, target) ?? wrongCharacters(name, target);
-  return problem === undefined ? namedTwice(name, target) : { field, ...problem };
+  const problem = addressInName(name, path, target) ?? wrongCharacters(name, target);
+  return problem === undefined ? namedTwice(name, target) : { field: path, ...problem };
 }
 
 type Explanation = Omit<NamingProblem, 'field'>;
 
+/** The hint to give fields these values, by their paths in the target. */
+function write(values: Readonly<Record<string, string>>): Words {
+  const entries = Object.entries(values);
+  const settings = entries.map(([path, value]) => words`${nameInTarget(path)} to ${value}`);
+  return byPlace({
+    kubernetes: `Write ${entries.map(([path, value]) => `${path}: ${value}`).join(' and ')}.`,
+    machine: words`Set ${joinWords(settings, ' and ')}.`,
+  });
+}
+
 /** A name with a scheme or ARN in front of it, or with a folder after it. */
-function addressInName(
-  name: string,
-  field: NamingProblem['field'],
-  { pathPrefix }: Naming,
-): Explanation | undefined {
+function addressInName(name: string, path: NamingProblem['field'], target: Naming): Explanation | undefined {
   const plain = name.trim().replace(/^(?:[a-z][a-z0-9]*:\/\/|arn:[a-z-]+:s3:::)/i, '');
   // S3 access points are named by their whole ARN.
   if (plain.startsWith('arn:') || (plain === name && !name.includes('/'))) return undefined;
   const description = `"${name}" is not the name of a bucket`;
-  if (/^https?:/i.test(name))
-    return { description, hint: 'Write only the name. The URL of the store belongs in endpoint.' };
-  const [first = '', ...rest] = plain.split('/');
-  const prefix = trimSlashes([...rest, pathPrefix].join('/').replace(/\/{2,}/g, '/'));
-  const hasFolder = rest.some((part) => part !== '');
-  return { description, hint: `Write ${field}: ${first}${hasFolder ? ` and pathPrefix: ${prefix}` : ''}.` };
+  if (/^https?:/i.test(name)) {
+    const endpoint = byPlace({ kubernetes: 'endpoint', machine: nameInTarget('endpoint') });
+    return { description, hint: words`Write only the name. The URL of the store belongs in ${endpoint}.` };
+  }
+  const [bucket = '', ...folders] = plain.split('/').filter((part) => part !== '');
+  const pathPrefix = trimSlashes([...folders, target.pathPrefix].join('/').replace(/\/{2,}/g, '/'));
+  const asBucket =
+    bucket === ''
+      ? 'Write only the name.'
+      : write({ [path]: bucket, ...(folders.length > 0 && { pathPrefix }) });
+  // Only a machine has the provider file.
+  return {
+    description,
+    hint: byPlace({ kubernetes: asBucket, machine: asFolder(name, target) ?? asBucket }),
+  };
+}
+
+/** The fix for a bucket that is the path of a folder. With an endpoint, it is rather a bucket with a slash too many. */
+function asFolder(name: string, { endpoint }: Naming): Words | undefined {
+  const folder = name.trim().replace(/^file:\/\//i, '');
+  if (endpoint !== undefined || !/^(~|\.{0,2})\//.test(folder)) return undefined;
+  const provider = words`For a folder, set ${nameInTarget('provider')} to file`;
+  if (folder === name && folder.startsWith('/')) return words`${provider}.`;
+  return words`${provider} and ${nameInTarget('bucket')} to ${folder.startsWith('/') ? folder : 'its absolute path'}.`;
 }
 
 /** What a cloud allows in names. Emulators and other servers at a custom endpoint may allow more. */
@@ -119,7 +157,7 @@ function namedTwice(name: string, { provider, endpoint, azure }: Naming): Naming
   const server = isService ? host.slice(name.length + 1) : host;
   return {
     field: 'endpoint',
-    description: `contains the bucket ${name}, which has a field of its own`,
-    hint: `Write endpoint: ${[`${protocol}//${server}`, ...account].join('/')}.`,
+    description: `contains the bucket ${name}, which has a setting of its own`,
+    hint: write({ endpoint: [`${protocol}//${server}`, ...account].join('/') }),
   };
 }

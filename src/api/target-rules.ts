@@ -1,4 +1,5 @@
 /** Which fields of a target go together: as CEL rules for the API server, and as checks for the executor. */
+import { field, words, type Words } from '../base/words.ts';
 import type { CelRule } from './schema.ts';
 import { controlCharacterIn, plainName } from './setting-parsers.ts';
 import { CLOUD_PROVIDERS, TARGET_ROWS, valueAt, type Provider, type TargetRow } from './target-fields.ts';
@@ -8,17 +9,17 @@ import type { Target } from './target.ts';
 export interface TargetProblem {
   readonly field: string;
   readonly description: string;
-  readonly hint?: string;
+  readonly hint?: Words;
 }
 
 /** The first field that is missing for the provider, or that contradicts another one. */
 export function conflictIn(target: Target): TargetProblem | undefined {
-  for (const { path: field, providers, required, excludes } of TARGET_ROWS) {
-    const isSet = valueAt(target, field) !== undefined;
+  for (const { path, providers, required, excludes } of TARGET_ROWS) {
+    const isSet = valueAt(target, path) !== undefined;
     if (!isSet && required && providers?.includes(target.provider)) {
-      return { field, description: `is required for provider ${target.provider}` };
+      return { field: path, description: `is required for provider ${target.provider}` };
     }
-    if (isSet && isExcludedIn(target, excludes)) return { field, description: excludes.message };
+    if (isSet && isExcludedIn(target, excludes)) return { field: path, description: excludes.message };
   }
   return undefined;
 }
@@ -32,10 +33,10 @@ function isExcludedIn(
 
 /** The first field that names the place of backups with a control character. A restore cannot use such backups. */
 export function controlCharacterProblem(target: object): TargetProblem | undefined {
-  for (const { path: field, parse } of TARGET_ROWS) {
-    const value = valueAt(target, field);
+  for (const { path, parse } of TARGET_ROWS) {
+    const value = valueAt(target, path);
     const description = parse === plainName && typeof value === 'string' && controlCharacterIn(value);
-    if (description) return { field, description };
+    if (description) return { field: path, description };
   }
   return undefined;
 }
@@ -52,8 +53,8 @@ export function unsupportedIn(target: Target): Required<TargetProblem> | undefin
     field: subjectOf(row),
     description: `has no effect with provider ${provider}`,
     hint: instead
-      ? `Set target.${instead.path} to ${instead.to}.`
-      : `Remove it, or set target.provider to ${row.providers?.join(' or ')}.`,
+      ? words`Set ${field(`target.${instead.path}`)} to ${instead.to}.`
+      : words`Remove it, or set ${field('target.provider')} to ${row.providers?.join(' or ') ?? ''}.`,
   };
 }
 
@@ -67,9 +68,9 @@ export function targetRules(rows = TARGET_ROWS): CelRule[] {
 /** The same rule for a target whose defaults are not filled in. */
 export function withoutDefaults({ rule, ...rest }: CelRule): CelRule {
   const guarded = rule.replace(/has\((self\.\w+)\.\w+\)/g, '(has($1) && $&)');
-  const filled = guarded.replace(/self\.(\w+)(?= [!=]= )/g, (field, path: string) => {
+  const filled = guarded.replace(/self\.(\w+)(?= [!=]= )/g, (access, path: string) => {
     const standard = TARGET_ROWS.find((row) => row.path === path)?.default;
-    return standard === undefined ? field : `(has(${field}) ? ${field} : ${JSON.stringify(standard)})`;
+    return standard === undefined ? access : `(has(${access}) ? ${access} : ${JSON.stringify(standard)})`;
   });
   return { rule: filled, ...rest };
 }

@@ -6,8 +6,9 @@ import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import { readNamedFile, readRepeatably } from '../base/named-file.ts';
 import { askHidden, type Terminal } from '../base/prompt.ts';
+import { flag, words, type Words } from '../base/words.ts';
 
-const FLAG = '--unseal-keys-file';
+const FLAG = flag('unseal-keys-file');
 /** Bytes of a key that is not split. A share has one more. */
 const WHOLE_KEY_BYTES = 32;
 /** Characters from which a line is a PGP message, not a key. */
@@ -92,9 +93,9 @@ function parseUnsealKeys(given: string): string[] {
   // Output that was saved through kubectl exec -it has colours.
   const text = stripVTControlCharacters(given).trim();
   const found = /^[{[]/.test(text) ? keysInJson(text) : keysInLines(text);
-  if (found.length > 0) return found.map(([key, place]) => decodeKey(key, `${FLAG}: ${place}`));
-  throw new Failure('config', `${FLAG}: has no unseal key, or is cut off`, {
-    hint: 'Write one key to a line, or name the whole output of bao operator init, as text or JSON.',
+  if (found.length > 0) return found.map(([key, place]) => decodeKey(key, words`${FLAG}: ${place}`));
+  throw new Failure('config', words`${FLAG}: has no unseal key, or is cut off`, {
+    hint: 'Write one unseal key to a line, or name the whole output of bao operator init, as text or JSON.',
   });
 }
 
@@ -115,16 +116,16 @@ function keysInLines(text: string): FoundKey[] {
   return labelled.length > 0 ? labelled : lines.filter(([line]) => line !== '' && !line.startsWith('#'));
 }
 
-function decodeKey(given: string, place: string): string {
+function decodeKey(given: string, place: Words): string {
   const text = given.trim();
   if (/^([0-9a-f]{2}){32,33}$/i.test(text)) return text.toLowerCase();
   if (/^[A-Za-z0-9+/]{43}[A-Za-z0-9+/=]$/.test(text)) return Buffer.from(text, 'base64').toString('hex');
   throw text.length >= MIN_PGP_LENGTH
-    ? new Failure('config', `${place} seems to be encrypted with PGP`, {
+    ? new Failure('config', words`${place} seems to be encrypted with PGP`, {
         hint: 'Its holder decrypts it with: base64 --decode | gpg --decrypt',
       })
-    : new Failure('config', `${place} is no unseal key (${text.length} characters)`, {
-        hint: 'A key has 44 characters in base64, or 64 to 66 in hex, and no quotes. Copy it again.',
+    : new Failure('config', words`${place} is no unseal key (${text.length} characters)`, {
+        hint: 'An unseal key has 44 characters in base64, or 64 to 66 in hex, and no quotes. Copy it again.',
       });
 }
 

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { Failure, messageOf } from './failure.ts';
+import { words, type Words } from './words.ts';
 
 const FRAMED = /-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----([^-]*)-----END \1-----/g;
 
@@ -9,14 +10,14 @@ const FRAMED = /-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----([^-]*)-----END 
  * @param name field or flag, for messages
  * @throws {Failure} `config` if no certificate is readable
  */
-export function readCertificates(text: string, name: string): string[] {
+export function readCertificates(text: string, name: Words): string[] {
   // A line break that was written as `\n` in a template.
   const framed = [...text.replace(/\\[rn]/g, '\n').matchAll(FRAMED)].map(([, label = '', body = '']) =>
     toPem(label, body),
   );
   if (framed.length === 0) {
     const instead = /PRIVATE KEY-----/.test(text) ? ', but a private key' : '';
-    throw new Failure('config', `${name}: contains no complete certificate${instead}`, {
+    throw new Failure('config', words`${name}: contains no complete certificate${instead}`, {
       hint: 'Provide the CA in PEM form, from -----BEGIN CERTIFICATE----- to -----END CERTIFICATE-----.',
     });
   }
@@ -24,7 +25,7 @@ export function readCertificates(text: string, name: string): string[] {
   const good = framed.filter((_pem, index) => problems[index] === undefined);
   if (good.length > 0) return good;
   const which = framed.length === 1 ? 'its certificate is' : `all ${framed.length} certificates are`;
-  throw new Failure('config', `${name}: ${which} damaged (${problems[0] ?? ''})`, {
+  throw new Failure('config', words`${name}: ${which} damaged (${problems[0] ?? ''})`, {
     hint: 'Copy the whole CA again: a line may be missing, or a placeholder may have been left in.',
   });
 }

@@ -1,4 +1,5 @@
 import { Failure } from './failure.ts';
+import { byPlace, words, type Words } from './words.ts';
 
 /**
  * The kind of a text, which decides how it is validated:
@@ -19,13 +20,13 @@ export type TextForm = 'line' | 'name' | 'password' | 'fields' | 'pem' | 'docume
  * @throws {Failure} `config` for surrounding quotes, invisible characters, or a value that was base64-encoded twice. An empty text is
  * accepted.
  */
-export function readText(bytes: Uint8Array, name: string, form: TextForm): string {
+export function readText(bytes: Uint8Array, name: Words, form: TextForm): string {
   const decoded = decode(bytes).trimEnd();
   const keepsSpaces = form === 'password' || form === 'document';
   const text = keepsSpaces ? decoded.replace(/^[\r\n]+/, '') : decoded.trimStart();
   const problem = FINDERS[form].map((find) => find(text, form)).find((found) => found !== undefined);
   if (problem === undefined) return text;
-  throw new Failure('config', `${name}: ${problem.message}`, { hint: problem.hint });
+  throw new Failure('config', words`${name}: ${problem.description}`, { hint: problem.hint });
 }
 
 /** PowerShell and Notepad write UTF-16. Without its mark, every other byte of a plain text is zero. */
@@ -39,8 +40,8 @@ function decode(bytes: Uint8Array): string {
 const as = (encoding: string, bytes: Uint8Array): string => new TextDecoder(encoding).decode(bytes);
 
 interface Problem {
-  readonly message: string;
-  readonly hint: string;
+  readonly description: string;
+  readonly hint: Words;
 }
 
 /** Detects one kind of problem in a text. */
@@ -48,7 +49,7 @@ type Finder = (text: string, form: TextForm) => Problem | undefined;
 
 const inQuotes: Finder = (text) =>
   /^(["'`]).*\1$/s.test(text)
-    ? { message: 'is in quotes, which count as part of it', hint: 'Save it without them.' }
+    ? { description: 'is in quotes, which count as part of it', hint: 'Save it without them.' }
     : undefined;
 
 /** Control and format characters, such as a zero-width space. */
@@ -56,11 +57,12 @@ const unseen: Finder = (text) => {
   // Joiners (U+200C, U+200D) are part of Persian words, and of emojis.
   const [sign] = /[\u2028\u2029\uFFFD]|(?![\u200C\u200D])[\p{Cc}\p{Cf}]/u.exec(text) ?? [];
   if (sign === undefined) return undefined;
-  if (/[\r\n]/.test(sign)) return { message: 'has more than one line', hint: 'Save it as a single line.' };
-  if (sign === '\uFFFD') return { message: 'is not UTF-8', hint: 'Save it in this encoding.' };
+  if (/[\r\n]/.test(sign))
+    return { description: 'has more than one line', hint: 'Save it as a single line.' };
+  if (sign === '\uFFFD') return { description: 'is not UTF-8', hint: 'Save it in this encoding.' };
   const code = sign.codePointAt(0)?.toString(16).toUpperCase().padStart(4, '0') ?? '';
   return {
-    message: `has an invisible character (U+${code})`,
+    description: `has an invisible character (U+${code})`,
     hint: 'Type it again, or copy it from its source instead of a web page or chat.',
   };
 };
@@ -68,7 +70,7 @@ const unseen: Finder = (text) => {
 /** The placeholder of our samples. A password may contain an ellipsis, which some keyboards make of three dots. */
 const placeholder: Finder = (text, form) =>
   (form === 'password' ? text === '…' : text.includes('…'))
-    ? { message: 'is the placeholder of a sample', hint: 'Put your own value there.' }
+    ? { description: 'is the placeholder of a sample', hint: 'Put your own value there.' }
     : undefined;
 
 /** These values are sent in HTTP headers, so they must be ASCII. */
@@ -76,7 +78,7 @@ const foreign: Finder = (text) => {
   const [sign] = /[^\x20-\x7E]/u.exec(text) ?? [];
   if (sign === undefined) return undefined;
   return {
-    message: `has the character ${sign}, which cannot belong to it`,
+    description: `has the character ${sign}, which cannot belong to it`,
     hint: 'Copy it again from its source.',
   };
 };
@@ -93,8 +95,8 @@ const encodedTwice: Finder = (text, form) => {
   if (!/^[A-Za-z0-9+/\s]+={0,2}$/.test(text)) return undefined;
   if (!BEGINNINGS[form]?.test(Buffer.from(text, 'base64').toString())) return undefined;
   return {
-    message: 'is base64 of what belongs there',
-    hint: 'Decode it. In a Secret, data takes base64 once, and stringData the text itself.',
+    description: 'is base64 of what belongs there',
+    hint: words`Decode it.${byPlace({ kubernetes: ' In a Secret, data takes base64 once, and stringData the text itself.' })}`,
   };
 };
 

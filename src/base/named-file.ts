@@ -1,7 +1,7 @@
 import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { Failure } from './failure.ts';
 import { readText, type TextForm } from './given-text.ts';
-import { words } from './words.ts';
+import { words, type Words } from './words.ts';
 
 /** Several lines, a JSON object, a key in base64 or hex, or a whole file in base64. */
 const CONTENT = /\n\s*\S|^\s*\{\s*"|[A-Za-z0-9+/]{43}=(?!\w)|^[0-9a-fA-F]{64}$|^[A-Za-z0-9+/]{200,}$/;
@@ -63,7 +63,7 @@ function readStart(path: string, length: number): Buffer {
  * The text of a configuration file that a setting names.
  * @throws {Failure} as {@link readNamedFile}, and if it is too large
  */
-export function readDocument(path: string, name: string): string {
+export function readDocument(path: string, name: Words): string {
   return readNamedFile(path, name, 'document', readRepeatably);
 }
 
@@ -73,7 +73,7 @@ export function readDocument(path: string, name: string): string {
  */
 export function readNamedFile(
   path: string,
-  name: string,
+  name: Words,
   form: TextForm,
   read: (path: string) => Buffer = readFileSync,
 ): string {
@@ -83,9 +83,11 @@ export function readNamedFile(
   } catch (error) {
     if (error instanceof Failure) throw error.with({ message: words`${name}: ${error.words}` });
     const { code = 'error' } = error as NodeJS.ErrnoException;
-    throw new Failure('config', `${name}: cannot read ${withoutToken(path)} (${code})`, { cause: error });
+    throw new Failure('config', words`${name}: cannot read ${withoutToken(path)} (${code})`, {
+      cause: error,
+    });
   }
-  const text = readText(bytes, `${name}: ${path}`, form);
-  if (text === '') throw new Failure('config', `${name}: ${path} is empty`);
+  const text = readText(bytes, words`${name}: ${path}`, form);
+  if (text === '') throw new Failure('config', words`${name}: ${path} is empty`);
   return text;
 }

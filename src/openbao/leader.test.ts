@@ -24,6 +24,12 @@ test('every address has a line of its own', () => {
   );
 });
 
+test('an error that all addresses have is shown once', () => {
+  expect(noLeader(['https://a', 'https://b'], [{ ...away, address: 'https://a' }, away]).message).toBe(
+    'https://a, https://b: connection refused',
+  );
+});
+
 test('the nearest to an active server gives the code', () => {
   expect(noLeader(['https://b'], [away])).toMatchObject({
     code: 'server-unreachable',

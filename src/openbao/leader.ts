@@ -3,6 +3,7 @@ import { isIP } from 'node:net';
 import { Failure, type FailureCode } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import { sleep } from '../base/time.ts';
+import { byPlace, flag, joinWords, words, type Words } from '../base/words.ts';
 import { connectionLost } from './connection.ts';
 import { leadershipSchema, OpenBaoNode, type ClusterAccess, type Leadership } from './node.ts';
 import { withinQuota } from './rate-limit.ts';
@@ -251,17 +252,26 @@ export function noLeader(
   hints: ClusterAccess['hints'] = {},
 ): Failure {
   const { code, hint: fix } = diagnose(given, states);
-  const hint = [fix, hints[code]].filter(Boolean).join(' ') || undefined;
+  const sentences = [fix, hints[code]].flatMap((each) => each || []);
+  return new Failure(code, describeStates(states), { hint: joinWords(sentences, ' ') || undefined });
+}
+
+/** One line for each server; only one if all fail in the same way, as without their CA. */
+function describeStates(states: readonly ServerState[]): string {
+  const [first, ...others] = states;
+  const isAlike = others.every(
+    ({ role, description }) => role === 'unknown' && description === first?.description,
+  );
+  if (first !== undefined && isAlike)
+    return `${states.map(({ address }) => address).join(', ')}: ${first.description}`;
   const lines = states.map(({ address, description }) => `${address}: ${description}`);
-  const message =
-    lines.length === 1 ? lines.join() : ['none of these addresses is the leader', ...lines].join('\n  ');
-  return new Failure(code, message, hint === undefined ? {} : { hint });
+  return ['none of these addresses is the leader', ...lines].join('\n  ');
 }
 
 function diagnose(
   given: readonly string[],
   states: readonly ServerState[],
-): { code: FailureCode; hint?: string | undefined } {
+): { code: FailureCode; hint?: Words | undefined } {
   const standbys = states.filter(({ role }) => role === 'standby');
   if (standbys.length > 0) return { code: 'no-leader', hint: whereToLook(given, standbys) };
   if (states.some(({ role }) => role === 'sealed')) {
@@ -279,13 +289,13 @@ function diagnose(
   const failures = states.flatMap(({ failure: each }) => each ?? []);
   // What is wrong with a server that responds will not pass.
   const failure = failures.find(({ code }) => code === 'config') ?? failures[0];
-  return { code: failure?.code ?? 'server-unreachable', hint: failure?.hint };
+  return { code: failure?.code ?? 'server-unreachable', hint: failure?.hintWords };
 }
 
-function whereToLook(given: readonly string[], standbys: readonly ServerState[]): string {
+function whereToLook(given: readonly string[], standbys: readonly ServerState[]): Words {
   const known = standbys.map(({ leaderAddress }) => leaderAddress).find(Boolean);
   if (known === undefined || given.some((address) => URL.parse(address)?.host === URL.parse(known)?.host)) {
-    return 'An election is in progress, or the cluster has lost quorum. Check its pods.';
+    return words`An election is in progress, or the cluster has lost quorum. Check its ${byPlace({ kubernetes: 'pods', machine: 'servers' })}.`;
   }
-  return `Add the address of the leader (--address). The standbys know it as ${known}.`;
+  return words`Add the address of the leader (${flag('address')}). The standbys know it as ${known}.`;
 }

@@ -1,5 +1,6 @@
 import { Failure } from '../base/failure.ts';
 import { formatBytes, formatDuration } from '../base/units.ts';
+import { byPlace, flag, words, type Words } from '../base/words.ts';
 
 /**
  * How long a backup may block a leader change.
@@ -59,14 +60,14 @@ export function exceededLimit(
     return abortedRead(
       'no-leader',
       `${silent.of}: no response for ${formatDuration(now - silent.at)} while a snapshot was being read`,
-      'It is probably stepping down, becoming leader, sealing or stopping, and the cluster waits for that. If the server is only slow, raise --health-silence.',
+      words`It is probably stepping down, becoming leader, sealing or stopping, and the cluster waits for that. If the server is only slow, raise ${flag('health-silence')}.`,
     );
   }
   if (now - begun > limits.budget) {
     return abortedRead(
       'yielded',
       `${server}: reading its snapshot took longer than ${formatDuration(limits.budget)} (${formatBytes(bytes)} so far)`,
-      'Raise --time-budget (spec.backup.timeout) if the cluster can go without a leader change for that long.',
+      words`Raise ${flag('time-budget')}${byPlace({ kubernetes: ' (spec.backup.timeout)' })} if the cluster can go without a leader change for that long.`,
     );
   }
   if (firstByte === undefined) return undefined;
@@ -75,7 +76,7 @@ export function exceededLimit(
     return abortedRead(
       readerIsBehind ? 'yielded' : serverIsSlow,
       `${who} for ${formatDuration(now - lastByte)} after ${formatBytes(bytes)} of the snapshot`,
-      'Raise --stall if such pauses are normal here.',
+      words`Raise ${flag('stall')} if such pauses are normal here.`,
     );
   }
   const rate = bytes / ((now - firstByte) / 1_000);
@@ -83,7 +84,7 @@ export function exceededLimit(
     return abortedRead(
       serverIsSlow,
       `${server}: its snapshot arrived at ${formatBytes(Math.round(rate))}/s, less than ${formatBytes(limits.floorRate)}/s`,
-      'Check whether the server, the network or the store is slow, or lower --min-rate.',
+      words`Check whether the server, the network or the store is slow, or lower ${flag('min-rate')}.`,
     );
   }
   return undefined;
@@ -96,7 +97,7 @@ export function exceededLimit(
 export function abortedRead(
   code: 'yielded' | 'no-leader' | 'server-failed',
   what: string,
-  hint: string,
+  hint: Words,
 ): Failure {
   return new Failure(code, `${what}; aborted so that another member can become leader`, { hint });
 }

@@ -1,6 +1,6 @@
 import { Failure } from '../base/failure.ts';
 import { trimSlashes } from '../base/paths.ts';
-import { words } from '../base/words.ts';
+import { byPlace, words, type Words } from '../base/words.ts';
 import type { OpenBaoNode } from './node.ts';
 import { isRefusedFor, Refused } from './refusal.ts';
 import { renewToken, verifyToken, type GivenToken } from './token.ts';
@@ -158,7 +158,7 @@ interface Attempt {
 }
 
 /** The fix for common refusals, by the server's message. */
-const FIXES: readonly [RegExp, (attempt: Attempt) => string][] = [
+const FIXES: readonly [RegExp, (attempt: Attempt) => Words][] = [
   [
     /audience|\baud\b/i,
     ({ role, jwt }) =>
@@ -166,7 +166,12 @@ const FIXES: readonly [RegExp, (attempt: Attempt) => string][] = [
   ],
   [
     /expired/i,
-    () => 'Kubernetes renews projected tokens: check that this is one, and the clocks of both sides.',
+    () =>
+      byPlace({
+        kubernetes:
+          'Kubernetes renews projected tokens: check that this is one, and the clocks of both sides.',
+        machine: 'Renew what has expired, and check the clocks of both sides.',
+      }),
   ],
   [
     /service account name not authorized|namespace not authorized/i,
@@ -206,7 +211,7 @@ const FIXES: readonly [RegExp, (attempt: Attempt) => string][] = [
   ],
 ];
 
-function hintFor(serverText: string, attempt: Attempt): string | undefined {
+function hintFor(serverText: string, attempt: Attempt): Words | undefined {
   if (attempt.path.startsWith('auth/auth/')) return 'Write the path of the auth method without auth/.';
   return FIXES.find(([pattern]) => pattern.test(serverText))?.[1](attempt);
 }

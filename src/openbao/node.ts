@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { Failure, type FailureCode } from '../base/failure.ts';
 import { parseExactJson, parseJson } from '../base/json.ts';
 import { withoutPassword } from '../base/urls.ts';
+import type { Words } from '../base/words.ts';
 import { responseTo, Connection, type Call } from './connection.ts';
 import { withinQuota } from './rate-limit.ts';
 import { routeTo, type ClientOptions, type Route } from './route.ts';
@@ -18,7 +19,7 @@ export interface ClusterAccess extends ClientOptions {
   /** Namespace of Kubernetes whose Services are named without it, such as `http://openbao-internal:8200`. */
   readonly namespace?: string;
   /** Sentences that are added to the hint when no leader is found, by the code of the failure. */
-  readonly hints?: Partial<Record<FailureCode, string | undefined>>;
+  readonly hints?: Partial<Record<FailureCode, Words | undefined>>;
   /** Milliseconds after which a request without a response has failed. */
   readonly timeout: number;
   /** Replaces the network and waiting in unit tests. */

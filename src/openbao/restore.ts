@@ -3,7 +3,7 @@ import type { ClientRequest, IncomingMessage } from 'node:http';
 import * as z from 'zod';
 import { asFailure, Failure, messageOf } from '../base/failure.ts';
 import { parseDuration } from '../base/units.ts';
-import { flag, words } from '../base/words.ts';
+import { byPlace, flag, words } from '../base/words.ts';
 import { responseTo } from './connection.ts';
 import { shortText } from './short-text.ts';
 import { pinConnection } from './leader.ts';
@@ -227,9 +227,8 @@ function withoutMarker(error: unknown): undefined {
 
 /** How OpenBao refuses a snapshot of another seal. */
 const OTHER_SEAL = /could not verify hash file|different autoseal key/i;
-const SHAMIR_FIX =
-  'The backup has a Shamir seal with other unseal keys than the servers, as after a rekey. If you have its keys, set force: true (or --force), ' +
-  'and follow the steps that are shown then.';
+const SET_FORCE = byPlace({ kubernetes: 'set force: true (or --force)', machine: 'add --force' });
+const SHAMIR_FIX = words`The backup has a Shamir seal with other unseal keys than the servers, as after a rekey. If you have its unseal keys, ${SET_FORCE}, and follow the steps that are shown then.`;
 
 /** Common refusals, and the fix for each. */
 const FIXES: readonly [RegExp, string][] = [

@@ -1,4 +1,5 @@
 import { Failure } from '../base/failure.ts';
+import { flag, words } from '../base/words.ts';
 import type { ServerState } from './state.ts';
 
 /** The error for servers that lead different clusters, or clones of one; undefined if all leaders are the same server. */
@@ -12,6 +13,6 @@ export function severalLeaders(states: readonly ServerState[]): Failure | undefi
     ({ address, clusterId }) => `${address}: leads cluster ${clusterId ?? 'unknown'}`,
   );
   return new Failure('config', ['these addresses belong to more than one cluster', ...lines].join('\n  '), {
-    hint: 'Give only the servers of one cluster (--address).',
+    hint: words`Give only the servers of one cluster (${flag('address')}).`,
   });
 }

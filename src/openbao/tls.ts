@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import tls from 'node:tls';
 import { messageOf } from '../base/failure.ts';
 import { networkProblem, trustAlso } from '../base/network.ts';
+import { byPlace, flag, words, type Words } from '../base/words.ts';
 import type { ClientOptions } from './route.ts';
 
 /** The options of a TLS connection to `host`. */
@@ -41,10 +42,15 @@ export interface TlsProblem {
   /** `name`: the server's certificate is for other names. `client`: ours is missing, unusable or refused. */
   readonly about: 'name' | 'client';
   readonly description: string;
-  readonly hint: string;
+  readonly hint: Words;
 }
 
-const SET_CLIENT = 'Set --client-cert and --client-key (BAO_CLIENT_CERT, BAO_CLIENT_KEY)';
+/** The plugin has no flags for these, only the variables of `bao`. */
+const CLIENT_SETTINGS = byPlace({
+  kubernetes: '--client-cert and --client-key (BAO_CLIENT_CERT, BAO_CLIENT_KEY)',
+  machine: words`${flag('client-cert')} and ${flag('client-key')}`,
+});
+const NAME_SETTING = words`${flag('tls-server-name')}${byPlace({ kubernetes: ' (BAO_TLS_SERVER_NAME)' })}`;
 
 /** Descriptions by the code of the error. A TLS 1.2 server does not report why it ends a handshake. */
 const ABOUT_CLIENT: readonly [RegExp, string][] = [
@@ -66,20 +72,28 @@ export function tlsProblemOf(error: unknown): TlsProblem | undefined {
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return wrongName(host, cert?.subjectaltname);
   const [, description] = ABOUT_CLIENT.find(([pattern]) => pattern.test(String(code))) ?? [];
   if (description === undefined) return tlsProblemOf(error.cause);
-  return { about: 'client', description, hint: `${SET_CLIENT} to a certificate that the listener accepts.` };
+  return {
+    about: 'client',
+    description,
+    hint: words`Set ${CLIENT_SETTINGS} to a certificate that the listener accepts.`,
+  };
 }
 
 /** The cause and the fix of any error of a connection with these options. */
 export function connectionProblemOf(
   error: unknown,
   { caSource }: ClientOptions,
-): { readonly description: string; readonly hint?: string } {
+): { readonly description: string; readonly hint?: Words | undefined } {
   const problem = networkProblem(error);
-  if (problem?.untrusted && caSource !== undefined) {
-    const only = `With ${caSource}, public CAs and those of this machine are not trusted.`;
-    return { ...problem, hint: `${problem.hint ?? ''} ${only}` };
-  }
-  return tlsProblemOf(error) ?? problem ?? { description: messageOf(error) };
+  if (!problem?.untrusted) return tlsProblemOf(error) ?? problem ?? { description: messageOf(error) };
+  const { description, hint = '' } = problem;
+  if (caSource !== undefined)
+    return {
+      description,
+      hint: `${hint} With ${caSource}, public CAs and those of this machine are not trusted.`,
+    };
+  const machine = words`Set ${flag('ca-file')} or BAO_CACERT to the file of the CA certificate that signed it.`;
+  return { description, hint: byPlace({ kubernetes: hint, machine }) };
 }
 
 function wrongName(host = 'this name', names?: string): TlsProblem {
@@ -87,6 +101,6 @@ function wrongName(host = 'this name', names?: string): TlsProblem {
   return {
     about: 'name',
     description: `its certificate ${has}, not for ${host}`,
-    hint: 'Set --tls-server-name (BAO_TLS_SERVER_NAME) to a name that the certificate has.',
+    hint: words`Set ${NAME_SETTING} to a name that the certificate has.`,
   };
 }

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Failure } from '../base/failure.ts';
+import { byPlace, flag, words, type Words } from '../base/words.ts';
 import type { OpenBaoNode } from './node.ts';
 
 /** A token that the user has given. */
@@ -34,10 +35,14 @@ export const NO_LOGIN = 'no-login';
 
 /** The failure for a client without any login. */
 export function noLogin(cause?: Failure): Failure {
+  const setting = (name: string, path: string): Words =>
+    byPlace({ kubernetes: `--${name} (${path})`, machine: flag(name) });
+  const token = setting('token-file', 'spec.backup.tokenSecretRef');
+  const jwt = setting('jwt-role', 'spec.backup.jwtAuthRole');
+  const appRole = setting('role-id-file', 'spec.backup.appRoleSecretRef');
+  const cert = setting('cert-role', 'spec.external.certAuthRole');
   return new Failure('config', 'no login for OpenBao is configured', {
-    hint:
-      'Run bao login, or set BAO_TOKEN, --token-file (spec.backup.tokenSecretRef), --jwt-role (spec.backup.jwtAuthRole), ' +
-      '--role-id-file (spec.backup.appRoleSecretRef) or --cert-role (spec.external.certAuthRole).',
+    hint: words`Run bao login, or set BAO_TOKEN, ${token}, ${jwt}, ${appRole} or ${cert}.`,
     reason: NO_LOGIN,
     cause,
   });

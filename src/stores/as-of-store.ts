@@ -1,7 +1,10 @@
 import { Failure } from '../base/failure.ts';
 import { byKey } from '../base/paths.ts';
+import { byPlace, words } from '../base/words.ts';
 import type { ObjectBody, ObjectInfo, ObjectStore, ObjectVersion, Versions } from './store.ts';
 import { versionAt } from './versions.ts';
+
+const IN_RESOURCES = byPlace({ kubernetes: ' (source.before in an OpenBaoRestore or spec.initFrom)' });
 
 /**
  * A versioned bucket as it was just before a time, by the store's clock. It is read-only. Every read names its version, so nothing
@@ -25,7 +28,7 @@ export class AsOfStore implements ObjectStore {
         'config',
         `--as-of: works only with versioned S3 buckets, not with ${live.location}`,
         {
-          hint: 'Undelete the backups with the tools of the provider (see docs/back-up/stolen-key.md), and select one with --before (source.before in an OpenBaoRestore or spec.initFrom).',
+          hint: words`Undelete the backups with the tools of the provider (see docs/back-up/protect-backups.md#google-and-azure), and select one with --before${IN_RESOURCES}.`,
         },
       );
     }
@@ -76,7 +79,7 @@ export class AsOfStore implements ObjectStore {
         'config',
         `--as-of: ${this.live.location} has no versioning, so its past is unknown`,
         {
-          hint: 'To select one of the backups that are there now, use --before instead (source.before in an OpenBaoRestore or spec.initFrom).',
+          hint: words`To select one of the backups that are there now, use --before instead${IN_RESOURCES}.`,
         },
       );
     }

@@ -1,6 +1,7 @@
 import { unsupportedIn } from '../api/target-rules.ts';
 import type { Target } from '../api/target.ts';
 import { Failure } from '../base/failure.ts';
+import { field, words } from '../base/words.ts';
 import { Transport } from './common/transport.ts';
 import type { ObjectStore, StoreAccess } from './store.ts';
 
@@ -19,8 +20,8 @@ export async function openStore(target: Target, access: StoreAccess): Promise<Ob
 async function openLive(target: Target, access: StoreAccess): Promise<ObjectStore> {
   const unsupported = unsupportedIn(target);
   if (unsupported) {
-    const { field, description, hint } = unsupported;
-    throw new Failure('config', `target.${field}: ${description}`, { hint });
+    const { field: path, description, hint } = unsupported;
+    throw new Failure('config', words`${field(`target.${path}`)}: ${description}`, { hint });
   }
   if (target.provider === 'file') return new (await import('./file/store.ts')).FileStore(target, access);
   const context = { ...access, transport: new Transport(target, access) };

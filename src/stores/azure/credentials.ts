@@ -6,8 +6,10 @@ import type { Target } from '../../api/target.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { withTimeout, untilAborted } from '../../base/time.ts';
 import { formatDuration } from '../../base/units.ts';
+import { field, words, type Words } from '../../base/words.ts';
 import { directAgent } from '../common/connection.ts';
 import type { StoreContext, Transport } from '../common/transport.ts';
+import { CREDENTIALS, IDENTITY_HOLDER } from '../common/wording.ts';
 
 /** The address of a storage account, and the login to it. */
 export interface Account {
@@ -29,7 +31,7 @@ export function accountFor({ azure, endpoint }: Target, context: StoreContext): 
   const { accountKey, connectionString, sasToken } = credentials;
   if (accountKey && connectionString) {
     throw new Failure('config', 'credentials: accountKey and connectionString are both given', {
-      hint: 'Keep one of them in the Secret.',
+      hint: words`Keep one of them in ${CREDENTIALS}.`,
     });
   }
   if (connectionString) return fromConnectionString(connectionString, name, endpoint);
@@ -72,7 +74,7 @@ function fromConnectionString(text: string, name: string, endpoint: string | und
   const account = fields.get('accountname');
   if (account !== undefined && account !== name) {
     throw new Failure('config', `connectionString: is for the account ${account}, not for ${name}`, {
-      hint: 'Correct target.azure.storageAccount, or use the connection string of that account.',
+      hint: words`Correct ${field('target.azure.storageAccount')}, or use the connection string of that account.`,
     });
   }
   const protocol = fields.get('defaultendpointsprotocol') ?? 'https';
@@ -159,7 +161,7 @@ function podIdentity({ timeout, transport }: StoreContext, environment = process
   return lazyTokenSource(() => findIdentity(environment, transport), timeout, {
     silence:
       'Give accountKey, or allow egress to login.microsoftonline.com or to the metadata server 169.254.169.254.',
-    refusal: 'Put accountKey in the credentials Secret, or give the ServiceAccount of the pod an identity.',
+    refusal: words`Put accountKey in ${CREDENTIALS}, or give ${IDENTITY_HOLDER} an identity.`,
   });
 }
 
@@ -184,14 +186,14 @@ function servicePrincipal(
   };
   return lazyTokenSource(login, timeout, {
     silence: `Allow egress to ${authorityHost ?? 'login.microsoftonline.com'}.`,
-    refusal: 'Check tenantId, clientId and clientSecret in the credentials Secret; secrets expire.',
+    refusal: words`Check tenantId, clientId and clientSecret in ${CREDENTIALS}; a clientSecret expires.`,
   });
 }
 
 /** What to do about a login that failed. */
 interface Hints {
   readonly silence: string;
-  readonly refusal: string;
+  readonly refusal: Words;
 }
 
 /** Tokens of a source that is created when the first one is needed, with errors that name what failed. */

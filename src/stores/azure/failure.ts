@@ -1,6 +1,8 @@
 import { RestError } from '@azure/storage-blob';
 import { Failure } from '../../base/failure.ts';
+import { field, words } from '../../base/words.ts';
 import { MEANINGS, type ErrorResponse, type Dialect, type Meaning } from '../common/failure.ts';
+import { CREDENTIALS, IDENTITY_HOLDER } from '../common/wording.ts';
 import { ObjectProtected, UploadLost } from '../failures.ts';
 
 const ARCHIVED: Meaning = {
@@ -11,7 +13,7 @@ const ARCHIVED: Meaning = {
 const NO_CONTAINER: Meaning = {
   code: 'bucket-missing',
   description: 'there is no such container',
-  hint: 'Create it, or correct target.bucket or target.azure.container.',
+  hint: words`Create it, or correct ${field('target.bucket')} or ${field('target.azure.container')}.`,
 };
 
 /** How Azure reports errors, and what it calls them. */
@@ -21,7 +23,7 @@ export const AZURE: Dialect = {
     AuthenticationFailed: {
       code: 'store-login',
       description: 'credentials refused',
-      hint: 'Check that the key belongs to target.azure.storageAccount and was not rotated, and that a sasToken has not expired.',
+      hint: words`Check that the accountKey belongs to ${field('target.azure.storageAccount')} and was not rotated, and that a sasToken has not expired.`,
     },
     InvalidAuthenticationInfo: {
       code: 'store-login',
@@ -31,7 +33,7 @@ export const AZURE: Dialect = {
     KeyBasedAuthenticationNotPermitted: {
       code: 'store-login',
       description: 'the storage account does not allow access keys',
-      hint: 'Remove the credentials Secret, and give the ServiceAccount of the backup an identity.',
+      hint: words`Remove ${CREDENTIALS}, and give ${IDENTITY_HOLDER} an identity.`,
     },
     AuthorizationPermissionMismatch: {
       code: 'store-forbidden',

@@ -12,6 +12,7 @@ import { buffer } from 'node:stream/consumers';
 import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
+import { field, words } from '../../base/words.ts';
 import { MEANINGS } from '../common/failure.ts';
 import { Requests } from '../common/requests.ts';
 import type { StoreContext } from '../common/transport.ts';
@@ -250,9 +251,13 @@ export class AzureStore implements ObjectStore {
 function refuseInvalidTags({ tags = {} }: BlobMarks): void {
   const [name] = Object.entries(tags).find((pair) => pair.join().includes('@')) ?? [];
   if (name === undefined) return;
-  throw new Failure('config', `target.tags: the tag "${name}" contains @, which Azure does not allow`, {
-    hint: 'Use letters, digits, spaces and + - . : / _ only.',
-  });
+  throw new Failure(
+    'config',
+    words`${field('target.tags')}: the tag "${name}" contains @, which Azure does not allow`,
+    {
+      hint: 'Use letters, digits, spaces and + - . : / _ only.',
+    },
+  );
 }
 
 /** Only where the target has tags: writing them needs a role that other credentials may lack. */
@@ -266,9 +271,13 @@ function tierOf(storageClass: string | undefined): string | undefined {
   if (storageClass === undefined) return undefined;
   const tier = TIERS.find((name) => name.toLowerCase() === storageClass.toLowerCase());
   if (tier !== undefined) return tier;
-  throw new Failure('config', `target.storageClass: "${storageClass}" is not one of ${TIERS.join(', ')}`, {
-    hint: 'Backups are compared after the upload, which the tier Archive does not allow. A lifecycle rule can move them there.',
-  });
+  throw new Failure(
+    'config',
+    words`${field('target.storageClass')}: "${storageClass}" is not one of ${TIERS.join(', ')}`,
+    {
+      hint: 'Backups are compared after the upload, which the tier Archive does not allow. A lifecycle rule can move them there.',
+    },
+  );
 }
 
 /** The content of a response. The SDK reports a broken connection without the code by which it is recognized here. */

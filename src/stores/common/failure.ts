@@ -1,14 +1,16 @@
 import { Failure, messageOf, type FailureCode, type FailureDetails } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
+import { field, words, type Words } from '../../base/words.ts';
 import { StoreFull } from '../failures.ts';
 import { connectionProblem, type Proxies } from './proxy.ts';
+import { CLOCK, CREDENTIALS } from './wording.ts';
 
 /** What a response means. */
 export interface Meaning {
   readonly code: FailureCode;
   /** Follows the name of the bucket or object. */
-  readonly description: string;
-  readonly hint?: string;
+  readonly description: Words;
+  readonly hint?: Words;
   /** Whether deleting objects would make room. */
   readonly isFull?: true;
 }
@@ -35,7 +37,7 @@ export const MEANINGS = {
   bucketMissing: {
     code: 'bucket-missing',
     description: 'there is no such bucket',
-    hint: 'Create it, or correct target.bucket.',
+    hint: words`Create it, or correct ${field('target.bucket')}.`,
   },
   objectMissing: { code: 'object-missing', description: 'there is no such object' },
   objectExists: {
@@ -43,11 +45,11 @@ export const MEANINGS = {
     description: 'an object with this key already exists; it was left unchanged',
   },
   damaged: { code: 'store-unproven', description: 'the bytes were damaged on the way to the store' },
-  badName: { code: 'config', description: 'target.bucket is not a valid bucket name' },
+  badName: { code: 'config', description: words`${field('target.bucket')} is not a valid bucket name` },
   webPage: {
     code: 'store-failed',
     description: 'responded with a web page',
-    hint: 'Check target.endpoint, which must be the API of the store and not its console, and any proxy in between.',
+    hint: words`Check ${field('target.endpoint')}, which must be the API of the store and not its console, and any proxy in between.`,
   },
 } as const satisfies Record<string, Meaning>;
 
@@ -100,7 +102,11 @@ export function storeFailure(error: unknown, dialect: Dialect, about: Subject, n
     (response ? meaningOf(response, dialect, now) : { code: 'store-failed', description: messageOf(error) });
   if (typeof meaning === 'function') return new meaning(subject, { cause: error });
   const { code, description, hint, isFull } = meaning;
-  return new (isFull ? StoreFull : Failure)(code, `${subject}: ${description}`, { hint, cause: error });
+  return new (isFull ? StoreFull : Failure)(code, words`${subject}: ${description}`, {
+    hint,
+    httpStatus: response?.status,
+    cause: error,
+  });
 }
 
 function meaningOf(response: ErrorResponse, { names }: Dialect, now: number): Meaning | OwnFailure {
@@ -119,7 +125,7 @@ function byStatus(
 ): Meaning | OwnFailure | undefined {
   const known = names[status] ?? STATUSES[status];
   if (typeof known !== 'object' || known.code !== 'store-login' || message === '') return known;
-  return { ...known, description: `${known.description}: ${message}` };
+  return { ...known, description: words`${known.description}: ${message}` };
 }
 
 function quoted(response: ErrorResponse): Meaning {
@@ -134,7 +140,7 @@ function wrongClock({ date }: ErrorResponse, known: Meaning | OwnFailure, now: n
   if (typeof known === 'function' || known.code !== 'store-login') return undefined;
   const skew = clockSkew(date, now);
   if (skew === undefined) return undefined;
-  const hint = 'Synchronize the clock of the node (NTP).';
+  const hint = words`Synchronize ${CLOCK} (NTP).`;
   return { code: 'store-login', description: `credentials refused: ${skew}`, hint };
 }
 
@@ -144,7 +150,7 @@ const STATUSES: Readonly<Record<number, Meaning>> = {
 };
 
 /** A refused request, which always has a fix. */
-export type Denial = Meaning & { readonly hint: string };
+export type Denial = Meaning & { readonly description: string; readonly hint: string };
 
 /** The credentials are valid, but lack a permission. */
 export function accessDenied(permission: string): Denial {
@@ -172,7 +178,7 @@ export class LoginFailure extends Failure {
   /** Whether it may succeed soon: on a new node, the service that provides identities starts after the first pods. */
   readonly retryable: boolean;
 
-  constructor(message: string, { retryable, ...details }: FailureDetails & { readonly retryable: boolean }) {
+  constructor(message: Words, { retryable, ...details }: FailureDetails & { readonly retryable: boolean }) {
     super('store-login', message, details);
     this.retryable = retryable;
   }
@@ -190,12 +196,9 @@ export function connectionFailure(error: unknown, location: string, proxies?: Pr
   const problem = connectionProblem(error, proxies);
   if (problem === undefined) return undefined;
   const hint = problem.untrusted
-    ? 'Add the CA certificate that signed it to the credentials Secret, as caCert, or name its file in SSL_CERT_FILE.'
+    ? words`Add the CA certificate that signed it to ${CREDENTIALS}, as caCert, or name its file in SSL_CERT_FILE.`
     : problem.hint;
-  return new Failure('store-unreachable', `${location}: ${problem.description}`, {
-    ...(hint !== undefined && { hint }),
-    cause: error,
-  });
+  return new Failure('store-unreachable', `${location}: ${problem.description}`, { hint, cause: error });
 }
 
 /** Stores refuse requests signed with a clock that is further off than this: Azure after 15 minutes, Google after 5. */

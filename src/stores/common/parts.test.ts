@@ -77,6 +77,8 @@ describe('PartWriter', () => {
       maxParts: 3,
       send: () => Promise.resolve(),
     });
-    await expect(writer.write(Buffer.alloc(9))).rejects.toThrow(/^partSize: .* more than 3 parts of 1 bytes/);
+    await expect(writer.write(Buffer.alloc(9))).rejects.toThrow(
+      /^target\.partSize: .* more than 3 parts of 1 bytes/,
+    );
   });
 });

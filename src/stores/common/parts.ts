@@ -1,4 +1,5 @@
 import { Failure } from '../../base/failure.ts';
+import { field, words } from '../../base/words.ts';
 
 /** One part of an upload. `body` is only valid until the promise of `send` settles: its memory is used again. */
 export interface Part {
@@ -94,9 +95,9 @@ export class PartWriter {
     if (this.#sent > maxParts) {
       throw new Failure(
         'config',
-        `partSize: the snapshot needs more than ${maxParts} parts of ${partSize} bytes`,
+        words`${field('target.partSize')}: the snapshot needs more than ${maxParts} parts of ${partSize} bytes`,
         {
-          hint: 'Set a larger target.partSize.',
+          hint: words`Set a larger ${field('target.partSize')}.`,
         },
       );
     }

@@ -2,6 +2,8 @@ import { isIPv4 } from 'node:net';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { networkProblem, type NetworkProblem } from '../../base/network.ts';
 import { withPlainScheme } from '../../base/urls.ts';
+import { byPlace, words, type Words } from '../../base/words.ts';
+import { CREDENTIALS } from './wording.ts';
 
 /** Addresses where a node provides its pods with an identity. A proxy would get that of another machine. */
 const ON_THE_NODE = [
@@ -30,7 +32,7 @@ export interface Proxies {
  * @param name what the user calls the setting, for messages
  * @throws {Failure} `config` for an invalid address; the message does not show it, because it can contain a password
  */
-export function proxiesFor(proxy: string | undefined, name: string, environment: NodeJS.ProcessEnv): Proxies {
+export function proxiesFor(proxy: string | undefined, name: Words, environment: NodeJS.ProcessEnv): Proxies {
   const given = proxy ? httpProxy(proxy, name) : undefined;
   const fromEnvironment = (variable: string): string | undefined => {
     const spelling = [variable.toLowerCase(), variable].find((each) => environment[each]);
@@ -62,14 +64,14 @@ function toIPv4(number: number): string {
 }
 
 /** Node would ignore a proxy of another kind, and connect to the store directly. */
-function httpProxy(address: string, name: string): string {
+function httpProxy(address: string, name: Words): string {
   const url = checked(address, name);
   if (/^https?:/.test(url)) return url;
   throw unusable(name);
 }
 
 /** `http://` can be omitted. */
-function checked(address: string, name: string): string {
+function checked(address: string, name: Words): string {
   const whole = withPlainScheme(address.includes('://') ? address : `http://${address}`);
   const url = /\s/.test(whole) ? null : URL.parse(whole);
   if (url === null || !isDecodable(url.username + url.password)) throw unusable(name);
@@ -85,14 +87,17 @@ function isDecodable(text: string): boolean {
   }
 }
 
-function unusable(name: string): Failure {
-  return new Failure('config', `${name}: is not the URL of an HTTP proxy`, {
+function unusable(name: Words): Failure {
+  return new Failure('config', words`${name}: is not the URL of an HTTP proxy`, {
     hint: 'Write it like http://proxy.example.com:3128, with special characters of a password encoded, such as %40.',
   });
 }
 
+/** A problem whose fix may name a setting. */
+type StoreProblem = Omit<NetworkProblem, 'hint'> & { readonly hint?: Words };
+
 /** What is wrong with the connection to a store, including proxies; undefined for an error of any other kind. */
-export function connectionProblem(error: unknown, proxies?: Proxies): NetworkProblem | undefined {
+export function connectionProblem(error: unknown, proxies?: Proxies): StoreProblem | undefined {
   const refusal = proxyRefusal(error);
   if (refusal !== undefined) return refusal;
   const problem = networkProblem(error);
@@ -107,7 +112,7 @@ export function connectionProblem(error: unknown, proxies?: Proxies): NetworkPro
 /** How Node reports that a proxy refused to connect to the store. The message contains no user or password. */
 const REFUSAL = /tunnel to (\S+) via (\S+?)\/?: HTTP\/\S+ (\d+)\s*(.*)/;
 
-function proxyRefusal(error: unknown): NetworkProblem | undefined {
+function proxyRefusal(error: unknown): StoreProblem | undefined {
   if (!Error.isError(error)) return undefined;
   if ((error as NodeJS.ErrnoException).code !== 'ERR_PROXY_TUNNEL') return proxyRefusal(error.cause);
   const [, store = '', proxy = '', status = '', reason = ''] = REFUSAL.exec(error.message) ?? [];
@@ -116,7 +121,7 @@ function proxyRefusal(error: unknown): NetworkProblem | undefined {
     description: `the proxy ${proxy} responds with ${status} ${reason}`.trim(),
     hint:
       status === '407'
-        ? 'Put the URL with user and password in the credentials Secret, under the key proxy.'
+        ? words`Put the URL with user and password in ${CREDENTIALS}, ${byPlace({ kubernetes: 'under the key', machine: 'in the file' })} proxy.`
         : `Allow the proxy to connect to ${store}, or add the host to NO_PROXY.`,
     retryable: Number(status) >= 500,
   };

@@ -5,6 +5,7 @@ import type { Target } from '../../api/target.ts';
 import { readCertificates } from '../../base/certificates.ts';
 import { trustAlso } from '../../base/network.ts';
 import { privateCertificatesIn } from '../../base/system-certificates.ts';
+import { field } from '../../base/words.ts';
 import type { StoreAccess } from '../store.ts';
 import { failWhenIdle } from './connection.ts';
 import { proxiesFor, type Proxies } from './proxy.ts';
@@ -40,7 +41,7 @@ export class Transport {
     this.#certificates = caCert ? readCertificates(caCert, 'caCert') : [];
     this.proxies = proxy
       ? proxiesFor(proxy, 'credentials: proxy', environment)
-      : proxiesFor(target.proxy, 'target.proxy', environment);
+      : proxiesFor(target.proxy, field('target.proxy'), environment);
     this.retryDelay = access.retryDelay ?? RETRY_DELAY;
     this.#timeout = access.timeout;
     this.#onDelivered = access.onDelivered;

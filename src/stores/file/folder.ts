@@ -4,6 +4,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { Failure } from '../../base/failure.ts';
 import { folderOf } from '../../base/paths.ts';
+import { byPlace, words } from '../../base/words.ts';
 import { FULL, MEANINGS, storeFailure, type Meaning } from '../common/failure.ts';
 import { hintOnOwner } from './owner.ts';
 
@@ -123,7 +124,7 @@ function describe(
 const FORBIDDEN: Meaning = {
   code: 'store-forbidden',
   description: 'permission denied',
-  hint: 'Give the folder to the user or group that the process runs as (fsGroup of the pod).',
+  hint: words`Give the folder to the user or group that the process runs as${byPlace({ kubernetes: ' (fsGroup of the pod)' })}.`,
 };
 
 /** What the errors of the operating system mean. */

@@ -3,6 +3,7 @@ import { isAbsolute, resolve } from 'node:path';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import { untilAborted } from '../../base/time.ts';
+import { field, words } from '../../base/words.ts';
 import { MEANINGS } from '../common/failure.ts';
 import { PartUpload } from '../common/upload.ts';
 import type {
@@ -31,7 +32,7 @@ export class FileStore implements ObjectStore {
   /** @throws {Failure} `config` if the bucket is not an absolute path, or credentials are given */
   constructor({ bucket, partSize }: Target, { credentials, timeout }: StoreAccess) {
     if (!isAbsolute(bucket)) {
-      throw new Failure('config', `target.bucket: "${bucket}" is not an absolute path`, {
+      throw new Failure('config', words`${field('target.bucket')}: "${bucket}" is not an absolute path`, {
         hint: 'With provider file the bucket is the folder for the backups, such as /backups.',
       });
     }

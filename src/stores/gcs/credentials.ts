@@ -2,10 +2,12 @@ import { gaxios, gcpMetadata, GoogleAuth, JWT, type AuthClient } from 'google-au
 import { Failure, messageOf } from '../../base/failure.ts';
 import { withTimeout, untilAborted } from '../../base/time.ts';
 import { formatDuration } from '../../base/units.ts';
+import { words } from '../../base/words.ts';
 import { directAgent } from '../common/connection.ts';
 import { connectionFailure, LoginFailure, isRetryableStatus } from '../common/failure.ts';
 import type { Proxies } from '../common/proxy.ts';
 import type { StoreContext, Transport } from '../common/transport.ts';
+import { CLOCK, CREDENTIALS, IDENTITY_HOLDER, THE_SECRET } from '../common/wording.ts';
 import { accountIn, impersonate, isGoogle, routeKey, SCOPES } from './accounts.ts';
 
 /** Gives the headers that authenticate a request. */
@@ -31,7 +33,7 @@ export function identityFor(endpoint: URL, context: StoreContext, account?: stri
   const [misnamed] = Object.entries(credentials).find(([, value]) => value.startsWith('{')) ?? [];
   if (misnamed !== undefined) {
     throw new Failure('config', 'credentials: credentials.json is missing', {
-      hint: `The Secret has ${misnamed}, which looks like that file. Rename the key to credentials.json.`,
+      hint: words`${THE_SECRET} has ${misnamed}, which looks like that file. Rename it to credentials.json.`,
     });
   }
   if (endpoint.protocol === 'http:') return () => Promise.resolve({});
@@ -113,8 +115,8 @@ function explain(error: unknown, proxies: Proxies): Failure {
     new LoginFailure(`no Google credentials: ${message}`, {
       retryable: isRetryable(error),
       hint: message.includes('invalid_grant')
-        ? 'Check that the key or login in credentials.json was not deleted, disabled or revoked, and that the clock of the node is right.'
-        : 'Put credentials.json in the credentials Secret, or bind the ServiceAccount of the pod to a Google service account.',
+        ? words`Check that the key or login in credentials.json was not deleted, disabled or revoked, and that ${CLOCK} is right.`
+        : words`Put credentials.json in ${CREDENTIALS}, or bind ${IDENTITY_HOLDER} to a Google service account.`,
       cause: error,
     })
   );

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { Failure } from '../../base/failure.ts';
+import { field, words } from '../../base/words.ts';
 import {
   accessDenied,
   MEANINGS,
@@ -106,7 +107,11 @@ function sentenceOf(
   }
   const anonymous = withoutNames(message);
   if (/user project|requester pays/i.test(anonymous)) {
-    return { code: 'config', description: message, hint: 'Set target.gcs.project to the project that pays.' };
+    return {
+      code: 'config',
+      description: message,
+      hint: words`Set ${field('target.gcs.project')} to the project that pays.`,
+    };
   }
   if (status === 400 && /\b(crc32c|md5|hash)\b/i.test(anonymous)) {
     return { ...MEANINGS.damaged, description: `${MEANINGS.damaged.description} (${message})` };

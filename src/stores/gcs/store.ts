@@ -3,6 +3,7 @@ import type { GetFilesOptions } from '@google-cloud/storage';
 import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
+import { field, words } from '../../base/words.ts';
 import { crc32c, encodeCrc } from '../common/checksum.ts';
 import { MEANINGS } from '../common/failure.ts';
 import type { StoreContext } from '../common/transport.ts';
@@ -175,7 +176,9 @@ function endpointOf(target: Target): URL {
   // Users copy the endpoint with the API's own path, as other tools expect it.
   if (/^\/(storage\/v1\/?)?$/.test(endpoint.pathname)) return endpoint;
   const description = `${endpoint.href} has a path that is not part of Google's API`;
-  throw new Failure('config', `target.endpoint: ${description}`, { hint: `Write ${endpoint.origin}.` });
+  throw new Failure('config', words`${field('target.endpoint')}: ${description}`, {
+    hint: `Write ${endpoint.origin}.`,
+  });
 }
 
 function infoOf({ name, size, timeCreated }: GcsObject): ObjectInfo {

@@ -2,8 +2,10 @@ import type { S3ClientConfig } from '@aws-sdk/client-s3';
 import { loginKeysIn, type StoreCredentials } from '../../api/credentials.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
+import { byPlace, field, flag, joinWords, words, type Words } from '../../base/words.ts';
 import { connectionFailure, LoginFailure, isRetryableStatus } from '../common/failure.ts';
 import type { StoreContext } from '../common/transport.ts';
+import { IDENTITY_HOLDER, THE_SECRET } from '../common/wording.ts';
 import type { AccessKey, CredentialsProvider, Identity } from './ambient.ts';
 import { statusOf } from './failure.ts';
 
@@ -21,11 +23,19 @@ export function s3Credentials(
 ): Credentials {
   const keys = staticKeys(credentials);
   if (keys !== undefined && roleArn !== undefined) {
-    throw new Failure('config', 'target.roleArn: cannot be combined with accessKeyId and secretAccessKey', {
-      hint:
-        'Remove the keys to use the role with the web identity of the pod, or remove roleArn to use the keys. ' +
-        'A role to assume with the keys belongs in target.assumeRole.',
-    });
+    throw new Failure(
+      'config',
+      words`${field('target.roleArn')}: cannot be combined with accessKeyId and secretAccessKey`,
+      {
+        hint: joinWords(
+          [
+            words`Remove these two to use the role with the web identity of ${byPlace({ kubernetes: 'the pod', machine: 'this machine' })},`,
+            words`or remove ${field('target.roleArn')} to use them. A role to assume with them belongs in ${field('target.assumeRole')}.`,
+          ],
+          ' ',
+        ),
+      },
+    );
   }
   if (keys !== undefined && assumeRole === undefined) return keys;
   return explained({ keys, roleArn, assumeRole, region: credentials.region || region, transport });
@@ -40,7 +50,7 @@ function staticKeys(secret: StoreCredentials): AccessKey | undefined {
       'config',
       `credentials: ${accessKeyId ? 'secretAccessKey' : 'accessKeyId'} is missing`,
       {
-        hint: `The Secret needs accessKeyId and secretAccessKey; it has ${given.join(', ')}.`,
+        hint: words`${THE_SECRET} needs accessKeyId and secretAccessKey; it has ${given.join(', ')}.`,
       },
     );
   }
@@ -77,9 +87,9 @@ function explained(identity: Identity): CredentialsProvider {
   };
 }
 
-function hintFor({ assumeRole }: Identity, error: unknown): string {
+function hintFor({ assumeRole }: Identity, error: unknown): Words {
   if (assumeRole === undefined || statusOf(error) !== 403) {
-    return 'Set credentialsSecretRef, or give the ServiceAccount of the backup an IAM role.';
+    return words`Set ${byPlace({ kubernetes: 'credentialsSecretRef', machine: flag('credentials-dir') })}, or give ${IDENTITY_HOLDER} an IAM role.`;
   }
   return `Allow sts:AssumeRole on ${assumeRole.roleArn}, and name the calling identity and the externalId in its trust policy.`;
 }

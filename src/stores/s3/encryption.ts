@@ -1,5 +1,6 @@
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
+import { field, words } from '../../base/words.ts';
 
 /** Server-side encryption as the SDK names it, in requests and in responses. */
 export interface Encryption {
@@ -25,10 +26,10 @@ export function encryptionFailure(
   const { ServerSideEncryption: kind, SSEKMSKeyId: key } = requested;
   if (kind === undefined) return undefined;
   if (reported.ServerSideEncryption === kind && mayBeSameKey(key, reported.SSEKMSKeyId)) return undefined;
-  const field = key === undefined ? 'target.serverSideEncryption' : 'target.kmsKey';
+  const setting = field(key === undefined ? 'target.serverSideEncryption' : 'target.kmsKey');
   const found = `requested ${describeEncryption(requested)}, but it reports ${describeEncryption(reported)}`;
-  return new Failure('config', `${field}: the store did not apply it to ${uri}: ${found}`, {
-    hint: `Set up that encryption in the store, or remove ${field}. OpenBao encrypts the secrets in a snapshot either way.`,
+  return new Failure('config', words`${setting}: the store did not apply it to ${uri}: ${found}`, {
+    hint: words`Set up that encryption in the store, or remove ${setting}. OpenBao encrypts the secrets in a snapshot either way.`,
   });
 }
 

@@ -1,5 +1,6 @@
 import { asFailure, Failure, messageOf } from '../../base/failure.ts';
 import { networkProblem } from '../../base/network.ts';
+import { byPlace, field, words } from '../../base/words.ts';
 import {
   accessDenied,
   lacksRoom,
@@ -10,6 +11,7 @@ import {
   type Meaning,
   type Subject,
 } from '../common/failure.ts';
+import { CLOCK, CREDENTIALS } from '../common/wording.ts';
 import { ObjectProtected, UploadLost } from '../failures.ts';
 
 /** The parts of an SDK error that are used here. */
@@ -20,8 +22,13 @@ interface SdkError {
   readonly $response?: { readonly headers?: Record<string, string>; readonly body?: unknown };
 }
 
-const COMPARE_KEYS =
-  'Compare it with the key that the store issued. Quotes in the credentials Secret, and base64 under stringData, become part of it.';
+const COMPARE_KEYS = words`Compare it with the one that the store issued. Quotes in ${CREDENTIALS}${byPlace({ kubernetes: ', and base64 under stringData,' })} become part of it.`;
+
+const PATH_STYLE = field('target.usePathStyle');
+const WITHOUT_PATH_STYLE = byPlace({
+  kubernetes: 'With usePathStyle false',
+  machine: words`Without ${PATH_STYLE}`,
+});
 
 const EXPIRED: Meaning = {
   code: 'store-login',
@@ -38,7 +45,7 @@ const BAD_TOKEN: Meaning = {
 const NAMES: Dialect['names'] = {
   NoSuchBucket: {
     ...MEANINGS.bucketMissing,
-    hint: 'Create it, or correct target.bucket. With usePathStyle false the bucket is part of the host name. Some stores also say this to a key that may only write.',
+    hint: words`Create it, or correct ${field('target.bucket')}. ${WITHOUT_PATH_STYLE} the bucket is part of the host name. Some stores also say this to credentials that may only write.`,
   },
   InvalidBucketName: MEANINGS.badName,
   InvalidAccessKeyId: {
@@ -58,7 +65,7 @@ const NAMES: Dialect['names'] = {
   RequestTimeTooSkewed: {
     code: 'store-login',
     description: 'the clocks of this machine and of the store differ too much',
-    hint: 'Synchronize the clock of the node (NTP).',
+    hint: words`Synchronize ${CLOCK} (NTP).`,
   },
   PreconditionFailed: MEANINGS.objectExists,
   NoSuchKey: MEANINGS.objectMissing,
@@ -74,11 +81,11 @@ const NAMES: Dialect['names'] = {
   },
   InvalidStorageClass: {
     code: 'config',
-    description: 'the store does not know the storage class in target.storageClass',
+    description: words`the store does not know the storage class in ${field('target.storageClass')}`,
   },
   'KMS.NotFoundException': {
     code: 'config',
-    description: 'the key in target.kmsKey does not exist in this region',
+    description: words`the KMS key in ${field('target.kmsKey')} does not exist in this region`,
   },
   WebPage: MEANINGS.webPage,
   BadDigest: MEANINGS.damaged,
@@ -138,9 +145,9 @@ export function ignoreForbidden(error: unknown): undefined {
 /** Names the storage class as the likely cause of a refused upload: Ceph only responds with `InvalidArgument`. */
 export function blameStorageClass(error: unknown, storageClass: string | undefined): unknown {
   if (storageClass === undefined || errorIn(error).name !== 'InvalidArgument') return error;
-  const message = `target.storageClass: the store refused an upload with class ${storageClass} (${messageOf(error)})`;
+  const message = words`${field('target.storageClass')}: the store refused an upload with class ${storageClass} (${messageOf(error)})`;
   return new Failure('config', message, {
-    hint: 'Use a class that the store has, or remove it. If the class exists, check target.tags and the encryption.',
+    hint: words`Use a class that the store has, or remove it. If the class exists, check ${field('target.tags')} and the encryption.`,
     cause: errorIn(error),
   });
 }
@@ -161,13 +168,12 @@ function wrongRegion({ Region, $response }: SdkError, region: string): Meaning |
   return {
     code: 'config',
     description: `the bucket is in region ${right}, not in ${region}`,
-    hint: `Set target.region, or region in the credentials Secret, to ${right}. AWS_REGION and profiles do not set it.`,
+    hint: words`Set ${field('target.region')}, or region in ${CREDENTIALS}, to ${right}. AWS_REGION and profiles do not set it.`,
   };
 }
 
 /** Another reason why writes are refused. */
-const ENCRYPTION =
-  'If a policy requires encryption, set target.serverSideEncryption or target.kmsKey accordingly.';
+const ENCRYPTION = words`If a policy requires encryption, set ${field('target.serverSideEncryption')} or ${field('target.kmsKey')} accordingly.`;
 
 /**
  * AWS names the missing permission, which can be one for the key of an encrypted bucket, or the kind of policy that denies
@@ -180,7 +186,7 @@ function refusal(error: unknown, { permission: requested = '' }: Subject): Meani
   if (lacksRoom({ status: 403, message })) return undefined;
   const permission = /not authorized to perform: (\S+)/.exec(message)?.[1] ?? requested;
   const denied = deniedByPolicy(message, permission) ?? deniedWith(message, permission);
-  return permission === 's3:PutObject' ? { ...denied, hint: `${denied.hint} ${ENCRYPTION}` } : denied;
+  return permission === 's3:PutObject' ? { ...denied, hint: words`${denied.hint} ${ENCRYPTION}` } : denied;
 }
 
 /**
@@ -242,7 +248,7 @@ function misnamedBucket(error: unknown, about: Subject): Meaning | undefined {
     return {
       code: 'config',
       description: 'the store looked for an object instead of listing the bucket',
-      hint: `Remove the bucket from target.endpoint, which seems to contain it (${about.location}).`,
+      hint: words`Remove the bucket from ${field('target.endpoint')}, which seems to contain it (${about.location}).`,
     };
   }
   // The response to HEAD has no message.
@@ -259,6 +265,6 @@ function bucketInHost(error: unknown, bucket: string, location: string): Meaning
   return {
     code: 'store-unreachable',
     description: `the host name ${host} does not resolve`,
-    hint: 'Set usePathStyle: true (--use-path-style). Without it, the bucket is part of the host name.',
+    hint: words`Set ${byPlace({ kubernetes: 'usePathStyle: true', machine: PATH_STYLE })}. Without it, the bucket is part of the host name.`,
   };
 }

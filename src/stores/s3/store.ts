@@ -15,6 +15,7 @@ import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import { folderOf } from '../../base/paths.ts';
+import { field, words } from '../../base/words.ts';
 import { MEANINGS } from '../common/failure.ts';
 import type { StoreContext } from '../common/transport.ts';
 import { PartUpload } from '../common/upload.ts';
@@ -248,7 +249,7 @@ export class S3Store implements ObjectStore {
 
   #badList(problem: string): Failure {
     return new Failure('store-failed', `${this.#requests.uriOf()}: ${problem}`, {
-      hint: 'Check target.endpoint and any proxy in between. The store has to support ListObjectsV2.',
+      hint: words`Check ${field('target.endpoint')} and any proxy in between. The store has to support ListObjectsV2.`,
     });
   }
 

@@ -9,6 +9,7 @@ import {
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { Failure } from '../../base/failure.ts';
+import { field, words } from '../../base/words.ts';
 import { combineCrc32, encodeCrc } from '../common/checksum.ts';
 import type { Part } from '../common/parts.ts';
 import type { UploadSteps } from '../common/upload.ts';
@@ -166,7 +167,7 @@ async function beginMultipart(
   if (Key === `${requests.bucket}/${key}`) {
     await abortMultipart(requests, { ...object, UploadId }, signal).catch(() => signal.throwIfAborted());
     throw new Failure('config', `${requests.uriOf(key)}: the store would write it as ${Key}`, {
-      hint: `Remove the bucket from target.endpoint, which seems to contain it (${requests.location}).`,
+      hint: words`Remove the bucket from ${field('target.endpoint')}, which seems to contain it (${requests.location}).`,
     });
   }
   if (UploadId) return { ...object, UploadId, ChecksumType };
