@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../emulators/versions.ts';
 import { manifestKey } from '../../src/archive/keys.ts';
+import { shortId } from '../../src/archive/short-id.ts';
 import { FaultProxy } from '../faults/proxy.ts';
 import { send } from '../servers/http.ts';
 import { MinioServer } from '../servers/minio.ts';
@@ -70,7 +71,7 @@ test('a restore with another origin keeps its backup from prune, and latest warn
 
   expect(await harness.run(['prune', '--max-count=1'])).toMatchObject({ exitCode: 0 });
   expect(await snapshots()).toEqual([restored, latest]);
-  expect((await harness.run(['verify'])).stderr).toContain(`${restored} has since been restored`);
+  expect((await harness.run(['verify'])).stderr).toContain(`${shortId(restored)} has since been restored`);
   await harness.run(['backup', '--max-count=1']);
   expect(await snapshots()).not.toContain(restored);
 });

@@ -2,6 +2,7 @@ import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { ExecutorReport } from '../../src/api/report.ts';
+import { shortId } from '../../src/archive/short-id.ts';
 import { runExecutor, targetEnv } from '../executor/program.ts';
 import { CLUSTER, ExecutorHarness } from '../executor/harness.ts';
 import { Folder } from '../servers/folder.ts';
@@ -77,7 +78,10 @@ test('a static seal opens the sandbox, in which a known secret is read; a damage
   });
   expect(await rehearse(harness, seal, secret)).toMatchObject({
     exitCode: 17,
-    failure: { code: 'snapshot-unproven', message: expect.stringContaining(`${older} reached level 4`) },
+    failure: {
+      code: 'snapshot-unproven',
+      message: expect.stringContaining(`${shortId(older ?? '')} reached level 4`),
+    },
     rehearsal: { level: 4, key: older, damaged: [newer] },
   });
 

@@ -5,6 +5,7 @@ import { parseJson } from '../base/json.ts';
 import type { VerifiedArchive } from './archive.ts';
 import { formatEngineList } from './engine-list.ts';
 import { BACKUP_KINDS } from './keys.ts';
+import { about } from './backup-names.ts';
 
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/, 'is not a SHA-256 in hex');
 const count = z.int().min(0);
@@ -100,7 +101,7 @@ export function parseManifest(text: string, name = 'manifest'): BackupManifest {
   if (version > 1) {
     throw new Failure(
       'not-a-backup',
-      `${name}: has version ${version}, but this program only knows version 1`,
+      about(name, `has version ${version}, but this program only knows version 1`),
       {
         hint: 'It was written by a newer version of this program. Use that one, or a later one.',
       },
@@ -110,7 +111,7 @@ export function parseManifest(text: string, name = 'manifest'): BackupManifest {
   if (data) return data;
   const [issue] = error.issues;
   const problem = issue?.path.length ? `${issue.path.join('.')}: ${issue.message}` : 'it is no JSON object';
-  throw new Failure('not-a-backup', `${name}: is not a backup manifest: ${problem}`);
+  throw new Failure('not-a-backup', about(name, `is not a backup manifest: ${problem}`));
 }
 
 /** The fields of a manifest that come from its verified archive. */
@@ -166,7 +167,7 @@ export function requireDescribed(manifest: BackupManifest, archive: VerifiedArch
   const [name, found, expected] = wrong;
   throw new Failure(
     'not-a-backup',
-    `${manifest.key}: its ${name} is ${found}, but ${expected} according to its manifest`,
+    about(manifest.key, `its ${name} is ${found}, but ${expected} according to its manifest`),
     {
       hint: 'The object or its manifest was replaced after the backup was made.',
     },

@@ -34,6 +34,6 @@ export function findById(id: string, keys: Iterable<string>): string | undefined
   const found = keysWithId(id, keys);
   if (found.length <= 1) return found[0];
   throw new Failure('config', `the ID ${id} matches ${found.length} backups: ${found.join(', ')}`, {
-    hint: 'Name the key of the one that you want.',
+    hint: 'Give the full name of the one that you want.',
   });
 }

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { borrow } from '../base/borrow.ts';
 import { Failure } from '../base/failure.ts';
 import type { VerifiedArchive } from './archive.ts';
+import { about } from './backup-names.ts';
 
 /**
  * Passes on a snapshot that is read a second time. Its last chunk follows only if all bytes are those that were verified.
@@ -25,7 +26,7 @@ export async function* verifiedBytes(
   if (hash.digest('hex') !== sha256) {
     throw new Failure(
       'snapshot-unproven',
-      `${key}: changed while it was being read; the server did not get a complete snapshot`,
+      about(key, 'changed while it was being read; the server did not get a complete snapshot'),
     );
   }
   if (last !== undefined) yield last;

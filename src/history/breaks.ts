@@ -18,6 +18,7 @@ import {
 } from './line.ts';
 import { acceptanceIn } from './order.ts';
 import { continues } from './raft-log.ts';
+import { nameOf } from '../archive/backup-names.ts';
 
 /** The breaks that are open at a backup. Those of the whole cluster come first, and then the largest loss. */
 export function findBreaks(history: History, newest: ListedBackup, view: Viewpoint): Break[] {
@@ -109,7 +110,7 @@ function breakIn(
   const what = kind === 'EntriesLost' ? 'lacks data of' : 'does not continue';
   return {
     kind,
-    message: `${firstBad ?? newest.key}: ${what} the older ${lastGood}`,
+    message: `backup ${nameOf(firstBad ?? newest.key)} ${what} the older ${nameOf(lastGood)}`,
     lastGood,
     firstBad,
     keepsAll,

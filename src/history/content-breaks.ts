@@ -4,6 +4,7 @@ import type { ListedBackup } from './backup.ts';
 import type { Break } from './break.ts';
 import { comparableContents } from './earlier-releases.ts';
 import { after, restoresBefore, type Step } from './line.ts';
+import { nameOf } from '../archive/backup-names.ts';
 
 /** Less than this share of an earlier count is a loss. */
 const LOST = 0.5;
@@ -61,7 +62,7 @@ type Found = Omit<Loss, 'at'>;
 
 function lossOf(good: Sample, bad: Sample, what: string, more: Partial<Break> = {}): Found {
   const [lastGood, firstBad] = [good.backup.key, bad.backup.key];
-  const message = `${firstBad}: has ${bad.count} ${what}, but the older ${lastGood} has ${good.count}`;
+  const message = `backup ${nameOf(firstBad)} has ${bad.count} ${what}, but the older ${nameOf(lastGood)} has ${good.count}`;
   const found = {
     kind: 'EntriesLost',
     message,
@@ -108,7 +109,12 @@ function engineLoss(
   // KV version 2 always stores its configuration, so it is listed as long as it exists.
   const hasVanished = countOf(good.backup, id, 'secrets') > 0 && enginesOf(bad.backup)?.has(id) === false;
   const withData = [...new Set([good.backup.key, ...(last.count > 0 ? [previous.key] : [])])];
-  return lossOf(good, bad, `${measure} in secrets engine ${id}`, { withData, engine: { id, hasVanished } });
+  const message =
+    `a secrets engine with ${good.count} ${measure} (UUID ${id}) is ${hasVanished ? 'gone' : 'empty or gone'} in backup ${nameOf(bad.backup.key)}, ` +
+    `but the older ${nameOf(good.backup.key)} still has it`;
+  const isListed = enginesOf(bad.backup)?.has(id) === true;
+  const more = { withData, engine: { id, hasVanished }, ...(bad.count === 0 && !isListed && { message }) };
+  return lossOf(good, bad, `${measure} in the secrets engine with UUID ${id}`, more);
 }
 
 /** If half of all entries are gone at once, any older backup may be the good one. Where a backup does not list all engines, their number is compared. */

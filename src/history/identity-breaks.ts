@@ -4,6 +4,7 @@ import type { Break } from './break.ts';
 import type { History } from './history.ts';
 import { sinceTakeOver, type Line } from './line.ts';
 import { isOtherLog } from './raft-log.ts';
+import { nameOf } from '../archive/backup-names.ts';
 
 /** The first break of each kind since the last acceptance or take-over. Only those end one: a log that grows brings nothing back. */
 export function findIdentityBreaks(history: History, line: Line, newest: ListedBackup): Break[] {
@@ -28,7 +29,7 @@ export function findIdentityBreaks(history: History, line: Line, newest: ListedB
 function breakOf(kind: Break['kind'], lastGood: string, firstBad: string, message: string): Break {
   return {
     kind,
-    message: `${firstBad}: ${message}`,
+    message: `backup ${nameOf(firstBad)} ${message}`,
     lastGood,
     firstBad,
     keepsAll: true,
@@ -42,7 +43,9 @@ function breakAfterTakeOver(
 ): Break[] {
   const { key, clusterId } = takeOver ?? {};
   if (key === undefined || first === undefined || first.cluster.id === clusterId) return [];
-  return [breakOf('OtherCluster', key, first.key, `is of another cluster than ${key}, which was restored`)];
+  return [
+    breakOf('OtherCluster', key, first.key, `is of another cluster than ${nameOf(key)}, which was restored`),
+  ];
 }
 
 function breaksBetween(ordinary: readonly ListedBackup[], own: ListedBackup): Break[] {
@@ -71,14 +74,14 @@ function otherIdentity(earlier: ListedBackup, later: ListedBackup, own: ListedBa
       'OtherCluster',
       earlier.key,
       later.key,
-      `is of another cluster than ${earlier.key}`,
+      `is of another cluster than ${nameOf(earlier.key)}`,
     );
     return earlier.origin === own.origin
       ? found
       : { ...found, isOfPredecessor: true, keepsAll: false, withData: [] };
   }
   if (earlier.origin !== later.origin || !isOtherLog(earlier, later)) return undefined;
-  const message = `is of other servers than ${earlier.key}. One of them is of a clone, or the servers were built again`;
+  const message = `is of other servers than ${nameOf(earlier.key)}. One of them is of a clone, or the servers were built again`;
   return breakOf('OtherServers', earlier.key, later.key, message);
 }
 
@@ -95,7 +98,7 @@ function logWentBack(earlier: ListedBackup, later: ListedBackup): Break | undefi
     'LogWentBack',
     earlier.key,
     later.key,
-    `has Raft index ${has}, but the older ${earlier.key} has ${had}${servers}`,
+    `has Raft index ${has}, but the older ${nameOf(earlier.key)} has ${had}${servers}`,
   );
 }
 

@@ -2,6 +2,8 @@ import { SKEW } from './order.ts';
 import { ADOPTED } from '../archive/manifest.ts';
 import { countSurpassing } from './surpass.ts';
 import type { ListedBackup } from './backup.ts';
+import { words, type Words } from '../base/words.ts';
+import { nameToRestore } from '../archive/backup-names.ts';
 
 /** Whether a time is further ahead than clock skew explains. */
 export function isFuture(time: Date, now: Date): boolean {
@@ -18,7 +20,7 @@ export interface LatestFilter {
 
 /**
  * The backup that people mean by the latest, or by the latest from before a moment. One that was made before a restore
- * has data that was replaced on purpose, so it has to be named by its key.
+ * has data that was replaced on purpose, so it has to be named.
  */
 export function latestBackup(
   backups: readonly ListedBackup[],
@@ -83,6 +85,6 @@ export function findMisdated(
 }
 
 /** Why `latest` is ambiguous if {@link findMisdated} finds a backup. */
-export function misdatedMessage(latest: ListedBackup, misdated: ListedBackup): string {
-  return `latest can mean two backups: ${latest.key} has the later date, but ${misdated.key} was stored later and has a higher Raft index`;
+export function misdatedMessage(latest: ListedBackup, misdated: ListedBackup): Words {
+  return words`latest can mean two backups: ${nameToRestore(latest.key)} has the later date, but ${nameToRestore(misdated.key)} was stored later and has a higher Raft index`;
 }

@@ -49,7 +49,9 @@ export function holdOf(breaks: readonly Break[], { key }: ListedBackup): Hold | 
   return {
     reason,
     message:
-      others === 0 ? message : `${message}. ${others} more backup(s) have data that it lacks: see list`,
+      others === 0
+        ? message
+        : `${message}. ${others} more backup(s) have data that the newest lacks: see list`,
     lastGood,
     key,
   };

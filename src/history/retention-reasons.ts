@@ -4,10 +4,10 @@ import type { Period } from '../api/retention.ts';
 const KEEP_REASONS = {
   NoneVerified: 'no backup was verified in this run',
   OtherCluster: 'belongs to another cluster that had this name',
-  OtherOrigin: 'belongs to another OpenBaoCluster, which may still exist',
+  OtherOrigin: 'belongs to another origin, which may still exist',
   FailedCheck: 'does not count as a backup',
   AfterVerified: 'is dated after the backup that was verified in this run',
-  Archived: 'is archived, and its key does not show that it is an older backup of this cluster',
+  Archived: 'is archived, and its name does not show that it is an older backup of this cluster',
   SnapshotPending: 'its snapshot may still be on its way',
   SnapshotMissing: 'it shows that a snapshot is missing which retention keeps',
   NoLimit: 'no limit is set',
@@ -27,7 +27,7 @@ const KEEP_REASONS = {
   LostData: 'it has data that newer backups lack',
   ShowsLoss: 'it shows when data was lost or accepted',
   OtherServer:
-    'it is the last one from a server that --address does not name, which may be a clone of this cluster',
+    'it is the last one from a server that is not among the given addresses, which may be a clone of this cluster',
   NewServers: 'the newest backup has no server in common with the one before it, so this run deletes nothing',
   Restored: 'it was restored, and no backup has been made since',
   MayBeRestored: 'the record of a restore cannot be read, and no backup has been made since',

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { inOrder } from './order.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
-import { type RetentionPlan, type RetentionPolicy } from './retention.ts';
+import type { RetentionPlan, RetentionPolicy } from './retention.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
 import { planWithMarks, type GivenBackups } from './testing/past.ts';
 
@@ -112,7 +112,7 @@ test('a cluster that was restored elsewhere rotates out none of the backups of t
   const plan = planOf({ manifests: [...live, ...rehearsed] }, { maxCount: 1, maxAge: 1 });
   expect(plan.delete.map(({ key }) => key)).toEqual(['41@1']);
   const because =
-    'belongs to another OpenBaoCluster, which may still exist. Delete it manually if it is no longer needed';
+    'belongs to another origin, which may still exist. Delete it manually if it is no longer needed';
   expect(plan.keep).toContainEqual({ key: '30@3', because, reasons: ['OtherOrigin'] });
 });
 

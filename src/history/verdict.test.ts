@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { aManifest } from '../archive/testing/manifest.ts';
 import { attempt, contentsOf, DAY, keyOf } from './testing/days.ts';
 import { historyOf } from './testing/past.ts';
-import { judge } from './verdict.ts';
+import { judge, mayBeAccepted } from './verdict.ts';
 
 const backupOf = (day: number, more: object) =>
   aManifest({
@@ -24,4 +24,15 @@ test.each([
   ];
   const { latest, doubts } = judge(historyOf(backups, { restores }), { now: new Date(2 * DAY) });
   expect([latest?.key, doubts.map(({ reason }) => reason)]).toEqual([keyOf(0), reasons]);
+});
+
+test.each([
+  ['only what a new server has', 'identity:3', false],
+  ['a second engine', 'identity:3 kv:1', true],
+  ['secrets', 'kv:4:1:1', true],
+  ['no list of its engines', undefined, true],
+])('whether accepting is offered for a backup with %s', (_what, engines, expected) => {
+  const latest = backupOf(0, { contents: { entries: 4, mounts: 1, engines } });
+  expect(mayBeAccepted({ latest, doubts: [] })).toBe(expected);
+  expect(mayBeAccepted({ latest, doubts: [{ reason: 'Restored', message: '' }] })).toBe(false);
 });

@@ -1,4 +1,5 @@
 /** Which backup `latest` is, and what speaks against it. Every command reads this verdict, and none works it out again. */
+import { parseEngineList } from '../archive/engine-list.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
 import type { Break } from './break.ts';
 import { findBreaks } from './breaks.ts';
@@ -8,6 +9,7 @@ import { predecessorsOn } from './identity-breaks.ts';
 import { byFinish, latestBackup, type LatestFilter } from './latest.ts';
 import { lineOf, type Viewpoint } from './line.ts';
 import { isOtherLog } from './raft-log.ts';
+import { nameOf } from '../archive/backup-names.ts';
 
 /** A reason why the latest backup may not have the live data. */
 export interface Doubt {
@@ -60,6 +62,17 @@ export function judge(history: History, query: LatestQuery): Verdict {
   };
 }
 
+/**
+ * Whether people may be told to accept `latest` in place of an earlier cluster's data. Not if a restore has replaced its data, and not if
+ * it is empty: that is the backup of a cluster that was created again, and accepting it would hide the one with the secrets.
+ */
+export function mayBeAccepted({ latest, doubts }: Pick<Verdict, 'latest' | 'doubts'>): boolean {
+  if (latest === undefined || doubts.some(({ reason }) => reason === 'Restored')) return false;
+  const engines = parseEngineList(latest.contents?.engines);
+  // A new server has one engine, `identity`, which has entries but no secrets.
+  return engines === undefined || engines.size > 1 || engines.values().some(({ secrets }) => secrets > 0);
+}
+
 /** The messages of a verdict's doubts, without the one that a message about its predecessors replaces. */
 export function messagesBesidesPredecessors({ doubts, predecessors }: Verdict): string[] {
   return doubts
@@ -110,7 +123,10 @@ export function doubtsOfRestores(
   const last = restores.findLast((each) => !wasTest(each, latest));
   const others = Map.groupBy(restores.toReversed(), (restore) => restoredKey(backups, restore));
   others.delete(key);
-  const start = `${key} may have data that was discarded`;
+  const start = `backup ${nameOf(key)} may have data that was discarded`;
+  // An ID is looked up in this folder, so a backup from elsewhere needs its full name.
+  const named = (other: string): string =>
+    backups.some((each) => each.key === other) ? nameOf(other) : other;
   return [...others].map(([alternative, [restore]]) =>
     alternative === undefined
       ? {
@@ -120,7 +136,7 @@ export function doubtsOfRestores(
       : {
           reason: 'Restored',
           alternative,
-          message: `${start}: ${alternative} has since been restored`,
+          message: `${start}: ${named(alternative)} has since been restored`,
           ...(last !== undefined &&
             restore === last &&
             replacesCluster(last, latest) && { isReplaced: true }),
@@ -176,7 +192,7 @@ function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQu
     {
       reason: 'OtherOrigin',
       alternative: other.key,
-      message: `${latest.key} has the origin ${latest.origin ?? 'none'}, but ${other.key}, whose origin is ${theirs}, ${which}`,
+      message: `backup ${nameOf(latest.key)} has the origin ${latest.origin ?? 'none'}, but ${nameOf(other.key)}, whose origin is ${theirs}, ${which}`,
     },
   ];
 }

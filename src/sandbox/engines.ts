@@ -1,8 +1,10 @@
 import * as z from 'zod';
 import { programName } from '../api/product.ts';
 import { Failure } from '../base/failure.ts';
+import { PROGRAM_SETTING } from './server.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
 import type { StateSummary } from '../archive/state.ts';
+import { words } from '../base/words.ts';
 
 /** Access to an open sandbox. */
 export interface SandboxAccess {
@@ -73,7 +75,7 @@ export function enginesMissing(program: string, missing: number, total: number):
     'rehearsal-failed',
     `${program} unsealed the backup, but does not see ${missing} of its ${total} secrets engines`,
     {
-      hint: 'Use the product and version that made the backup: set --server-binary, or spec.backup.rehearsal.image.',
+      hint: words`Use the product and version that made the backup: set ${PROGRAM_SETTING}.`,
     },
   );
 }

@@ -8,6 +8,7 @@ import { initializeWithSeal, makeRootToken, sendSnapshot, takeSnapshot } from '.
 import { snapshotOf } from './rewrite-backup.ts';
 import { sealStanzas, type Seal } from './seal-configuration.ts';
 import { startServer, waitUntilActive, waitUntilStored, type Server, type ServerInput } from './server.ts';
+import { words } from '../base/words.ts';
 
 /** The encrypted root key, and the type of its seal. */
 const SEAL_ENTRIES = ['hsm/barrier-unseal-keys', 'seal-config'];
@@ -50,12 +51,12 @@ export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> 
     signal.throwIfAborted();
     throw new Failure(
       'rehearsal-failed',
-      `the ${seal.type} seal did not unseal the backup: ${asFailure(error).message}`,
+      words`the ${seal.type} seal did not unseal the backup: ${asFailure(error).words}`,
       {
         cause: error,
         hint:
-          'Check that the rehearsal reaches the seal, that its credentials or workload identity may encrypt and decrypt with the key, ' +
-          'and that this is the key under which the backup was made. ' +
+          'Check that the rehearsal reaches the seal, that its credentials or workload identity may encrypt and decrypt with the seal key, ' +
+          'and that this is the seal key under which the backup was made. ' +
           `The seal does not get the login to the store or to the cluster: give it a variable with a prefix, such as ${SERVER_ENV}VAULT_TOKEN.`,
       },
     );

@@ -1,7 +1,6 @@
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import * as z from 'zod';
 import { Failure } from '../base/failure.ts';
 import { responseTo } from '../openbao/connection.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
@@ -10,6 +9,7 @@ import { shortText } from '../openbao/short-text.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../openbao/snapshot.ts';
 import { readCoreEntries } from './core-entries.ts';
 import { waitUntilActive, type Server } from './server.ts';
+import * as z from 'zod';
 
 const initSchema = z.object({
   root_token: z.string(),
@@ -131,6 +131,8 @@ export async function sendSnapshot(
   const { statusCode: status = 0 } = response;
   const body = await shortText(response);
   if (status < 300) return;
-  const { message } = refused({ server: 'the sandbox', method: 'POST', path, status, body });
-  throw new Failure('restore-refused', message);
+  throw new Failure(
+    'restore-refused',
+    refused({ server: 'the sandbox', method: 'POST', path, status, body }).words,
+  );
 }

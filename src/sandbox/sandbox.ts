@@ -14,6 +14,7 @@ import { NO_SPACE, startServer, waitUntilActive, waitUntilStored, type Server } 
 import { unpackBackup, type UnpackedBackup } from './unpack-backup.ts';
 import { unsealWith } from './unseal.ts';
 import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
+import { words, flag } from '../base/words.ts';
 
 /** Input of {@link openSandbox}. */
 export interface SandboxInput {
@@ -96,14 +97,18 @@ export async function openSandbox(input: SandboxInput): Promise<Sandbox> {
     return await startSandbox(input);
   } catch (error) {
     if (NO_SPACE.test(asFailure(error).message)) {
-      throw new Failure('config', `--work-dir: ${input.folder} has no space left for the sandbox`, {
-        cause: error,
-        hint: 'Free some, or name a folder on a larger volume. This shows nothing about the backup.',
-      });
+      throw new Failure(
+        'config',
+        words`${flag('work-dir')}: ${input.folder} has no space left for the sandbox`,
+        {
+          cause: error,
+          hint: 'Free some, or name a folder on a larger volume. This shows nothing about the backup.',
+        },
+      );
     }
     const hint = unsetVariableHint(input.seal, input.env);
     if (hint === undefined || asFailure(error).code !== 'rehearsal-failed') throw error;
-    throw new Failure('rehearsal-failed', asFailure(error).message, { cause: error, hint });
+    throw asFailure(error).with({ cause: error, hint });
   }
 }
 
@@ -160,6 +165,7 @@ async function loadWithStaticSeal({ empty, backup, restart }: Loading, input: Sa
   const server = input.isQuick === true ? await restart(initialId) : empty;
   const clusterId = await waitUntilActive(server, initialId, signal, {
     keyHint: keyHint(sent.archive),
+    rootKeyId: sent.archive.rootKeyId ?? sent.archive.sealKeyId,
     maker: input.maker,
   });
   return {

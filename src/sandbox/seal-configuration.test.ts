@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { KUBERNETES, render } from '../base/words.ts';
 import { sealIn, sealStanzas, unsetVariableHint } from './seal-configuration.ts';
 
 const options = { kms_key_id: 'alias/openbao' };
@@ -37,6 +38,8 @@ test('of all plugins and settings, a server gets only those of seals', () => {
 
 test('the hint for a missing seal variable names it with its prefix', () => {
   const seal = sealIn({ seal: { static: { current_key: 'env://SEAL_KEY' } } });
-  expect(unsetVariableHint(seal, {})).toContain('set REHEARSAL_ENV_SEAL_KEY');
+  expect(render(unsetVariableHint(seal, {}) ?? '', { ...KUBERNETES, place: 'machine' })).toContain(
+    'set REHEARSAL_ENV_SEAL_KEY',
+  );
   expect(unsetVariableHint(seal, { SEAL_KEY: 'key' })).toBeUndefined();
 });

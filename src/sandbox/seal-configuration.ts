@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { SERVER_ENV } from '../api/cluster/rehearsal.ts';
+import { words, field, byPlace, type Words } from '../base/words.ts';
 
 /** How the servers of a cluster unseal themselves. */
 export interface Seal {
@@ -89,12 +90,14 @@ export function variablesOf({ options }: Seal): string[] {
 export function unsetVariableHint(
   seal: Seal | undefined,
   env: Readonly<Record<string, string>>,
-): string | undefined {
+): Words | undefined {
   const name = seal && variablesOf(seal).find((each) => env[each] === undefined);
-  return (
-    name &&
-    `The sandbox does not inherit ${name}: set ${SERVER_ENV}${name} (in Kubernetes, ${name} in spec.backup.rehearsal.env).`
-  );
+  if (name === undefined) return undefined;
+  const setting = byPlace({
+    kubernetes: words`${name} in ${field('spec.backup.rehearsal.env')}`,
+    machine: `${SERVER_ENV}${name}`,
+  });
+  return words`The sandbox does not inherit ${name}: set ${setting}.`;
 }
 
 /** The stanzas that configure a seal. */

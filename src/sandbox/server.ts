@@ -13,6 +13,7 @@ import { NOT_EXECUTED, type Confine } from './launchers.ts';
 import { killGroup, watchGroup } from './process-group.ts';
 import { serverConfiguration, unnamedFile } from './server-configuration.ts';
 import { socketIn } from './work-folder.ts';
+import { words, field, flag, byPlace, type Words } from '../base/words.ts';
 
 /** A temporary OpenBao or Vault server. */
 export interface ServerInput {
@@ -180,10 +181,21 @@ const SETUP_FAILED = /post-unseal setup failed/g;
 /** A single failure can come from the restore that interrupts the setup. */
 const SETUP_TRIES = 3;
 
+/** What a static seal logs if its key has the right ID and other bytes. For an unknown ID it tries no key. */
+const WRONG_KEY_BYTES = /decrypt keys from storage[^;]*message authentication failed/;
+
+/** The setting that chooses the program of a sandbox. */
+export const PROGRAM_SETTING = byPlace({
+  kubernetes: field('spec.backup.rehearsal.image'),
+  machine: flag('server-binary'),
+});
+
 /** Details of the backup, for error messages. */
 export interface BackupHints {
   /** Advice for the case that the seal cannot decrypt the data. */
   readonly keyHint?: string | undefined;
+  /** ID of the static seal key that encrypts its root key. */
+  readonly rootKeyId?: string | undefined;
   /** Product and version that made it. */
   readonly maker?: string | undefined;
 }
@@ -211,21 +223,33 @@ export async function waitUntilActive(
 }
 
 /** Fails early if the log shows that waiting will not help. */
-function requireProgress(server: Server, health: Health | undefined, { keyHint, maker }: BackupHints): void {
+function requireProgress(server: Server, health: Health | undefined, hints: BackupHints): void {
   const errors = server.errors();
   if (NO_SPACE.test(errors)) throw serverFailure(server, 'cannot write', RESOURCES_HINT);
-  if (WITHOUT_KEY.test(errors))
-    throw serverFailure(
-      server,
-      'stayed sealed',
-      keyHint ?? 'The backup needs the seal key under which it was made.',
-    );
+  if (WITHOUT_KEY.test(errors)) throw stayedSealed(server, hints);
   if (health === undefined || [...errors.matchAll(SETUP_FAILED)].length < SETUP_TRIES) return;
   throw serverFailure(
     server,
     'cannot load the data',
-    `The sandbox ran ${programName(health.product, health.version)}. Use ${maker ?? 'the version'}, which made the backup: ` +
-      'set --server-binary, or spec.backup.rehearsal.image.',
+    words`The sandbox ran ${programName(health.product, health.version)}. Use ${hints.maker ?? 'the version'}, which made the backup: set ${PROGRAM_SETTING}.`,
+  );
+}
+
+/** The failure of a server whose seal does not open the data. */
+function stayedSealed(server: Server, { keyHint, rootKeyId }: BackupHints): Failure {
+  if (rootKeyId === undefined || !WRONG_KEY_BYTES.test(server.errors()))
+    return serverFailure(
+      server,
+      'stayed sealed',
+      keyHint ?? 'The backup needs the seal key under which it was made.',
+    );
+  const where = byPlace({ machine: words` in ${flag('seal-file')}` });
+  return new Failure(
+    'rehearsal-failed',
+    words`the seal key${where} has the ID ${rootKeyId}, but does not decrypt this backup`,
+    {
+      hint: 'Two seal keys have that ID. Use the one of the servers that made the backup.',
+    },
   );
 }
 
@@ -255,7 +279,7 @@ const NOT_STORED = /error while restoring raft snapshot/;
 const RESOURCES_HINT =
   'Check that it has enough memory and disk space, and that its version fits the backup.';
 
-function serverFailure({ errors }: Server, problem: string, hint: string): Failure {
+function serverFailure({ errors }: Server, problem: string, hint: Words): Failure {
   return new Failure('rehearsal-failed', `the sandbox ${problem}: ${errors() || 'it logged no error'}`, {
     hint,
   });

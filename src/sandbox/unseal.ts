@@ -1,6 +1,7 @@
 import { OTHER_KEYS_HINT, type UnsealKeys } from '../api/unseal-keys.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
+import { words, flag } from '../base/words.ts';
 
 /** Sets of keys that are tried. This covers five of ten. */
 const MAX_TRIES = 300;
@@ -31,7 +32,7 @@ export async function unsealWith(
         { hint: OTHER_KEYS_HINT },
       )
     : new Failure('config', 'the unseal keys do not open the backup: one is wrong, or of another cluster', {
-        hint: `${OTHER_KEYS_HINT} With more than ${threshold} in --unseal-keys-file, a wrong one is left out.`,
+        hint: words`${OTHER_KEYS_HINT} With more than ${threshold} in ${flag('unseal-keys-file')}, a wrong one is left out.`,
       });
 }
 

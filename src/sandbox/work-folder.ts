@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Failure, messageOf } from '../base/failure.ts';
 import { FILTER_FILE } from './no-network.ts';
+import { words, flag } from '../base/words.ts';
 
 /** Earlier releases use the same prefix, and their folders are swept too. */
 const PREFIX = 'copy-';
@@ -52,7 +53,7 @@ export async function createWorkFolder(parent: string): Promise<TemporaryPath> {
     const kept = resources.move();
     return { path, [Symbol.asyncDispose]: () => kept.disposeAsync() };
   } catch (error) {
-    throw new Failure('config', `--work-dir: ${messageOf(error)}`, {
+    throw new Failure('config', words`${flag('work-dir')}: ${messageOf(error)}`, {
       cause: error,
       hint: 'Name a writable folder on a file system that supports Unix sockets.',
     });

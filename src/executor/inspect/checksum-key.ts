@@ -19,6 +19,6 @@ export function requireChecksumKey(
   throw new Failure(
     'rehearsal-failed',
     `its checksums are signed with seal key ${sealKeyId}, which the seal lacks: a server with this seal would refuse the backup`,
-    { hint: 'Give the seal that the servers had when the backup was made, with both of its keys.' },
+    { hint: 'Give the seal that the servers had when the backup was made, with both of its seal keys.' },
   );
 }

@@ -16,6 +16,10 @@ import { manifestIn, type BackupFacts } from '../../archive/facts.ts';
 import type { StateSummary } from '../../archive/state.ts';
 import { verifyStream } from '../../archive/verify-stream.ts';
 import { requireSecret } from './known-secret.ts';
+import { words, field, flag, byPlace, type Words } from '../../base/words.ts';
+
+/** The report of a rehearsal, before it is worded. */
+export type Rehearsal = Omit<ReportedRehearsal, 'why'> & { readonly why?: Words | undefined };
 
 /** What a sandbox is checked for. */
 export interface Examination {
@@ -36,7 +40,7 @@ export interface Examination {
 export async function examineSandbox(
   sandbox: Sandbox,
   examination: Examination,
-): Promise<Partial<ReportedRehearsal>> {
+): Promise<Partial<Rehearsal>> {
   const { manifest, secret } = examination;
   const { notTried: gaps = [], ...found } =
     sandbox.open === undefined
@@ -55,7 +59,7 @@ async function examineOpen(
   { node, archive }: Sandbox,
   { token, clusterId }: NonNullable<Sandbox['open']>,
   examination: Examination,
-): Promise<Partial<ReportedRehearsal>> {
+): Promise<Partial<Rehearsal>> {
   const { manifest, secret, namespace, signal } = examination;
   const expectedId = manifestIn(manifest)?.cluster.id;
   if (expectedId !== undefined && clusterId !== expectedId) {
@@ -80,7 +84,7 @@ async function examineOpen(
       ...found,
       level: 3,
       reason: 'NoKnownSecret',
-      why: 'no known secret to read: name one with --secret, or in spec.backup.rehearsal.secretPath',
+      why: words`no known secret to read: name one with ${field('spec.backup.rehearsal.secretPath')}`,
     };
   return { ...found, level: 4, ...(canary !== undefined && { canary: canary.toISOString() }) };
 }
@@ -152,15 +156,18 @@ async function findCanary({ node, token, signal }: SandboxAccess): Promise<Date 
 function whySealed(
   { seal: { type } }: BackupFacts,
   secret: string | undefined,
-): Pick<ReportedRehearsal, 'reason' | 'why'> {
+): Pick<Rehearsal, 'reason' | 'why'> {
   const reason = type === 'shamir' ? 'ShamirSeal' : type === DEVICE_SEAL ? 'DeviceSeal' : 'NoSealFile';
   const why = {
     ShamirSeal:
       'the cluster has a Shamir seal: only people with its unseal keys can open the sandbox, with backup-executor rehearse --unseal-keys-file',
     DeviceSeal: `the ${type} seal needs a device and its library: run backup-executor rehearse --seal-file on a machine that has both`,
-    NoSealFile: `the ${type} seal of the cluster is not configured for rehearsals`,
+    NoSealFile: byPlace({
+      kubernetes: `the ${type} seal of the cluster is not configured for rehearsals`,
+      machine: words`the ${type} seal was not tried: add ${flag('seal-file')} to open the backup`,
+    }),
   }[reason];
-  return { reason, why: secret === undefined ? why : `${why}; ${secret} was not looked for` };
+  return { reason, why: secret === undefined ? why : words`${why}; ${secret} was not looked for` };
 }
 
 /** Names in one line of `notTried`, and characters of each: the report has to fit a termination message. */

@@ -1,4 +1,4 @@
-import { Failure, messageOf } from '../../base/failure.ts';
+import { Failure, asFailure } from '../../base/failure.ts';
 import { isOtherLog } from '../../history/raft-log.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { ADOPTED, describeArchive, type BackupManifest } from '../../archive/manifest.ts';
@@ -6,12 +6,13 @@ import type { ObjectInfo } from '../../stores/store.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import type { Repository } from '../repository/repository.ts';
 import { LONGEST_RUN } from '../repository/unusable.ts';
+import { words, type Words } from '../../base/words.ts';
 
 /** What became of the snapshots without a manifest. */
 export interface Adoption {
   readonly adopted: readonly BackupManifest[];
   /** Why others were left alone. */
-  readonly notes: readonly string[];
+  readonly notes: readonly Words[];
 }
 
 /**
@@ -26,7 +27,7 @@ export async function adoptOrphans(
   signal: AbortSignal,
 ): Promise<Adoption> {
   const adopted: BackupManifest[] = [];
-  const notes: string[] = [];
+  const notes: Words[] = [];
   for (const orphan of orphans) {
     try {
       const described = await describe(repository, orphan, made, signal);
@@ -35,7 +36,7 @@ export async function adoptOrphans(
       adopted.push(manifest);
     } catch (error) {
       if (!(await repository.isFaultOfObject(error, orphan.key, signal))) throw error;
-      notes.push(`${orphan.key} has no manifest and was not changed: ${messageOf(error)}`);
+      notes.push(words`${orphan.key} has no manifest and was not changed: ${asFailure(error).words}`);
     }
   }
   return { adopted, notes };

@@ -10,6 +10,7 @@ import { removeOldRecords, storeFindings } from './store-findings.ts';
 import { LONGEST_RUN } from '../repository/unusable.ts';
 import { missingPinFailure } from './missing-pins.ts';
 import type { CheckedPlan } from './plan.ts';
+import { words } from '../../base/words.ts';
 
 /**
  * Stores what the plan has found, and carries out the deletions of a plan, several at a time. If one fails, the others still happen.
@@ -120,9 +121,9 @@ function followsClosely(key: string, earlierKey: string): boolean {
 function throwFirst(failures: readonly Failure[], planned: number): void {
   const [first] = failures.toSorted((a, b) => Number(isProtected(a)) - Number(isProtected(b)));
   if (first === undefined) return;
-  const message = `${failures.length} of ${planned} old backups could not be deleted: ${first.message}`;
+  const message = words`${failures.length} of ${planned} old backups could not be deleted: ${first.words}`;
   const isForbidden = failures.every(({ code }) => code === 'store-forbidden');
-  const hint = isForbidden && first.hint !== undefined ? first.hint : 'The next run tries again.';
+  const hint = (isForbidden ? first.hintWords : undefined) ?? 'The next run tries again.';
   throw new Failure(isForbidden ? 'store-forbidden' : 'retention-failed', message, { cause: first, hint });
 }
 

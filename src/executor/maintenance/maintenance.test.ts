@@ -9,6 +9,7 @@ import { runMaintenance, type MaintenanceResult, type MaintenanceInput } from '.
 import { newestOf } from '../repository/inventory.ts';
 import { latestBackup } from '../../history/latest.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
+import { shortId } from '../../archive/short-id.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
@@ -154,7 +155,8 @@ test('a manifest that is listed and not found is reported, and keeps no other ba
   const [lost, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
   const store = storeWith(lost, old, made);
   failToRead(store, manifestKey(lost.key), new Failure('object-missing', 'no such key'));
-  expect(await maintain(store, made, { policy: ONE })).toMatchObject({
+  const done = await maintain(store, made, { policy: ONE });
+  expect({ ...done, notes: done.notes.map(String) }).toMatchObject({
     deleted: [old.key],
     notes: [`${manifestKey(lost.key)}: is listed, but the store cannot find it`],
     inventory: { count: 1 },
@@ -310,7 +312,7 @@ test('while the newest backup seems to have lost data, nothing is deleted until 
   await store.delete(first.key);
   const held = {
     reason: 'EntriesLost',
-    message: `${third.key}: has 40 entries, but the older ${second.key} has 900`,
+    message: `backup ${shortId(third.key)} has 40 entries, but the older ${shortId(second.key)} has 900`,
     key: made.key,
     lastGood: second.key,
   };

@@ -17,6 +17,7 @@ import { applyPlan, isOnlyProtected } from './apply-plan.ts';
 import { requireReadable, requireReadableClass, requireUsable, UnusableBackup } from './own-backup.ts';
 import { planFor } from './plan.ts';
 import { updateIndex } from './update-index.ts';
+import { words, type Words } from '../../base/words.ts';
 
 /** Maintenance runs after a backup was made, and never before: a run that fails deletes nothing. */
 export interface MaintenanceInput {
@@ -54,8 +55,8 @@ export interface MaintenanceResult extends Pick<RetentionPlan, 'holdsAll'> {
   /** The newest backups; absent like the inventory. */
   readonly recent?: readonly ReportedBackup[];
   /** Missing permissions and invalid objects. These are no failures. */
-  readonly notes: readonly string[];
-  /** What failed. The backup can still be restored by its key. */
+  readonly notes: readonly Words[];
+  /** What failed. The backup can still be restored by its name. */
   readonly failure?: Failure;
 }
 
@@ -65,7 +66,7 @@ export interface MaintenanceResult extends Pick<RetentionPlan, 'holdsAll'> {
  * @throws {UnusableBackup} if it has not
  */
 export async function runMaintenance(input: MaintenanceInput): Promise<MaintenanceResult> {
-  const done: Record<'deleted' | 'adopted' | 'swept' | 'notes', string[]> = {
+  const done: Record<'deleted' | 'adopted' | 'swept', string[]> & { notes: Words[] } = {
     deleted: [],
     adopted: [],
     swept: [],
@@ -89,7 +90,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
       const cause = asFailure(error);
       const isFine = isOnlyProtected(cause) || !isNeeded();
       if (cause.code === 'store-forbidden' && isFine)
-        done.notes.push(`${name}: not permitted (${cause.message})`);
+        done.notes.push(words`${name}: not permitted (${cause.words})`);
       else if (cause instanceof Unlisted) failures.unshift(unlistedFailure(cause));
       else failures.push(retentionFailure(name, cause));
     }
@@ -187,15 +188,11 @@ function describeRest(
 
 /** The backup is stored, so the exit code is 30: with any other, a script that tries again would pile up backups. */
 function unlistedFailure(cause: Unlisted): Failure {
-  return new Failure('backup-unusable', cause.message, { hint: cause.hint, cause });
+  return cause.with({ code: 'backup-unusable', cause });
 }
 
 function retentionFailure(step: string, cause: Failure): Failure {
-  const { message, hint } = cause;
-  return new Failure('retention-failed', `${step}: ${message}`, {
-    ...(hint !== undefined && { hint }),
-    cause,
-  });
+  return cause.with({ code: 'retention-failed', message: words`${step}: ${cause.words}`, cause });
 }
 
 /** On Ceph, aborting such an upload, manually or by a lifecycle rule, destroys the object. */

@@ -3,13 +3,23 @@ import { Failure } from '../../base/failure.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
 import { unmatchedPins } from '../../history/retention-rules.ts';
 import { isShortId } from '../../archive/short-id.ts';
+import { words, field, type Words } from '../../base/words.ts';
 
-/** The error for a pin that names no backup, with the backups next to it in time; undefined if all pins exist. */
-export function missingPinFailure({ missingPins = [], keep }: RetentionPlan): Failure | undefined {
-  return failureFor(
-    missingPins,
-    keep.map(({ key }) => key).filter((key) => key.endsWith('.snap')),
-  );
+const PINS = field('spec.backup.retention.pinned');
+
+/** The `reason` of the failure for a pin that names no backup. */
+export const PIN_MISSING = 'PinMissing';
+
+/**
+ * The error for a pin that names no backup, with the backups next to it in time; undefined if all pins exist.
+ * @param setting where the user has written the pins
+ */
+export function missingPinFailure(
+  { missingPins = [], keep }: RetentionPlan,
+  setting: Words = PINS,
+): Failure | undefined {
+  const snapshots = keep.map(({ key }) => key).filter((key) => key.endsWith('.snap'));
+  return failureFor(missingPins, snapshots, setting);
 }
 
 /**
@@ -17,10 +27,14 @@ export function missingPinFailure({ missingPins = [], keep }: RetentionPlan): Fa
  * @param keys of all snapshots: a pin of an unusable one is no typo
  */
 export function pinFailure(pinned: readonly string[], keys: readonly string[]): Failure | undefined {
-  return failureFor(unmatchedPins(pinned, keys), keys.toSorted());
+  return failureFor(unmatchedPins(pinned, keys), keys.toSorted(), PINS);
 }
 
-function failureFor([pin, ...others]: readonly string[], keys: readonly string[]): Failure | undefined {
+function failureFor(
+  [pin, ...others]: readonly string[],
+  keys: readonly string[],
+  setting: Words,
+): Failure | undefined {
   if (pin === undefined) return undefined;
   const next = keys.filter((key) => posix.basename(key) < posix.basename(pin)).length;
   const nearest = isShortId(pin) ? [] : keys.slice(Math.max(0, next - 1), next + 1);
@@ -30,7 +44,8 @@ function failureFor([pin, ...others]: readonly string[], keys: readonly string[]
     'retention-failed',
     `the pinned backup ${pin} does not exist${more}, so nothing is deleted`,
     {
-      hint: `Correct or remove it in spec.backup.retention.pinned.${candidates}`,
+      reason: PIN_MISSING,
+      hint: words`Correct or remove it in ${setting}.${candidates}`,
     },
   );
 }

@@ -3,19 +3,16 @@ import type { BackupManifest } from '../../archive/manifest.ts';
 import { isArchiveClass } from '../../stores/archive-class.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import { formatManifest, readManifest } from '../repository/manifest-io.ts';
-import { withoutKey } from '../repository/object-faults.ts';
+import { words, field, type Words } from '../../base/words.ts';
+import { problemOf } from '../../archive/backup-names.ts';
 
 /** A run has stored a backup that a restore refuses. It is no success, and no other backup is deleted in its favour. */
 export class UnusableBackup extends Failure {
-  constructor(key: string, cause: Failure, fix = 'Correct the cause') {
-    super(
-      'backup-unusable',
-      `${key} is stored, but a restore cannot use it: ${withoutKey(cause.message, key)}`,
-      {
-        hint: `Nothing was deleted. ${fix}, and back up again.`,
-        cause,
-      },
-    );
+  constructor(key: string, cause: Failure, fix: Words = 'Correct the cause') {
+    super('backup-unusable', words`${key} is stored, but a restore cannot use it: ${problemOf(cause, key)}`, {
+      hint: words`Nothing was deleted. ${fix}, and back up again.`,
+      cause,
+    });
   }
 }
 
@@ -51,7 +48,7 @@ export function requireReadableClass({ key }: BackupManifest, storageClass: stri
 }
 
 /** The fix for backups that go straight into an archive tier. */
-export const ARCHIVE_FIX = 'Use an archive class only for a copy: remove target.storageClass';
+export const ARCHIVE_FIX = words`Use an archive class only for a copy: remove ${field('spec.backup.target.storageClass')}`;
 
 function archived(key: string): UnusableBackup {
   const cause = new Failure(

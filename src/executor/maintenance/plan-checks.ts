@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { BackupManifest } from '../../archive/manifest.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
-import { withoutKey } from '../repository/object-faults.ts';
 import type { CheckDepth, Repository } from '../repository/repository.ts';
+import type { Words } from '../../base/words.ts';
+import { problemOf } from '../../archive/backup-names.ts';
 
 /** How many of the newest kept backups must have passed a check before a deletion. */
 const CHECKED_BACKUPS = 24;
@@ -21,7 +22,7 @@ export function isReliedOn({ kind }: BackupManifest, rank: number): boolean {
 /** Checks the backups that a plan depends on, each only once. */
 export class PlanChecks {
   /** The backups that failed, with the cause. */
-  readonly failed = new Map<string, string>();
+  readonly failed = new Map<string, Words>();
   readonly #passed: Set<string>;
   readonly #repository: Repository;
   readonly #signal: AbortSignal;
@@ -66,7 +67,7 @@ export class PlanChecks {
     const failure = await this.#repository.check(manifest, depth, this.#signal);
     if (failure === undefined) this.#passed.add(`${depth} ${key}`);
     else if (!mayBeArchived || failure.code !== 'object-archived')
-      this.failed.set(key, withoutKey(failure.message, key));
+      this.failed.set(key, problemOf(failure, key));
   }
 }
 

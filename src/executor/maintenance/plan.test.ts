@@ -224,5 +224,5 @@ test('after a failed check the other backups are checked, even if nothing is lef
   for (const each of all.slice(0, 3)) store.bucket.put(each.key, Buffer.alloc(each.bytes), each.finished);
   const checked = await plan(store, 3);
   expect(checked.plan.delete).toEqual([]);
-  expect(checked.notes.map((note) => note.split(': ')[0]).sort()).toEqual(keys.slice(0, 3));
+  expect(checked.notes.map((note) => String(note).split(': ')[0]).sort()).toEqual(keys.slice(0, 3));
 });

@@ -8,6 +8,7 @@ import { latestBackup, newestBackup } from '../../history/latest.ts';
 import type { Repository } from '../repository/repository.ts';
 import { PlanChecks } from './plan-checks.ts';
 import { Recounter } from './recount.ts';
+import { words, type Words } from '../../base/words.ts';
 
 /** What a retention plan is made from. */
 export interface Planning {
@@ -39,7 +40,7 @@ export interface CheckedPlan {
   /** The backup that the settings accept, if the store does not know that yet. */
   readonly accepted: BackupManifest | undefined;
   /** Messages about the backups that failed their check. */
-  readonly notes: readonly string[];
+  readonly notes: readonly Words[];
 }
 
 /**
@@ -78,7 +79,9 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
       if (await recounter.count(toRecount(plan, verified, older))) continue;
       if (hasLimit(policy) && !(await checks.pass(plan, verified, older))) continue;
     }
-    const notes = [...failedChecks].map(([key, problem]) => `${key}: does not count as a backup: ${problem}`);
+    const notes = [...failedChecks].map(
+      ([key, problem]) => words`${key}: does not count as a backup: ${problem}`,
+    );
     const [released, accepted] = [releasedBy(plan, planning), newlyAccepted(catalogue, planning.accepted)];
     return {
       plan,
@@ -95,7 +98,7 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
 function planOnce(
   planning: Planning,
   usable: readonly BackupManifest[],
-  failedChecks: ReadonlyMap<string, string>,
+  failedChecks: ReadonlyMap<string, Words>,
 ): { readonly plan: RetentionPlan; readonly verified: BackupManifest | undefined } {
   const { catalogue, policy, made, accepted, addresses, now } = planning;
   const { withoutObject, modified, received, archived } = catalogue;
@@ -105,7 +108,7 @@ function planOnce(
   const stored = {
     verified,
     manifests,
-    failedChecks,
+    failedChecks: new Map([...failedChecks].map(([key, problem]) => [key, String(problem)])),
     damaged,
     archived,
     withoutObject,
@@ -131,7 +134,7 @@ function releasedBy(plan: RetentionPlan, { catalogue, made }: Planning): string[
 function newestOfOrigin(
   backups: readonly BackupManifest[],
   { origin, now }: Planning,
-  failedChecks: ReadonlyMap<string, string>,
+  failedChecks: ReadonlyMap<string, Words>,
 ): BackupManifest | undefined {
   // A pre-restore backup may be of other servers.
   const newestOf = (list: readonly BackupManifest[]): BackupManifest | undefined =>

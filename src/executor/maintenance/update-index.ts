@@ -1,8 +1,9 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
-import { messageOf } from '../../base/failure.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import type { Repository } from '../repository/repository.ts';
 import { isReliedOn } from './plan-checks.ts';
+import { words, type Words } from '../../base/words.ts';
+import { asFailure } from '../../base/failure.ts';
 
 /**
  * Stores a new manifest index if that is due. It first checks the backups that a later deletion would rely on, so that one run does
@@ -16,7 +17,7 @@ export async function updateIndex(
   { backups }: Catalogue,
   { deleted, hasAdded }: { readonly deleted: readonly string[]; readonly hasAdded: boolean },
   signal: AbortSignal,
-): Promise<string[]> {
+): Promise<Words[]> {
   // A run with nothing to do writes nothing, unless later runs would be misled.
   const mayWrite = hasAdded || deleted.length > 0 || repository.isIndexWrong;
   if (!mayWrite || !repository.isIndexOutdated) return [];
@@ -31,6 +32,6 @@ export async function updateIndex(
     await repository.saveIndex(signal);
     return [];
   } catch (error) {
-    return [`the index of the manifests was not updated: ${messageOf(error)}`];
+    return [words`the index of the manifests was not updated: ${asFailure(error).words}`];
   }
 }

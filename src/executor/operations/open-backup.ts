@@ -6,6 +6,8 @@ import { requireFacts, type BackupFacts } from '../../archive/facts.ts';
 import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
 import type { Candidate } from '../repository/select.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
+import { words, flag, warning, type Words } from '../../base/words.ts';
+import { about, nameOf } from '../../archive/backup-names.ts';
 
 /** The part of a sandbox's input that comes from the settings. */
 export interface SandboxSettings extends Pick<
@@ -45,12 +47,12 @@ export async function openWithEitherSeal(
   try {
     return await open(settings);
   } catch (error) {
-    const { code, message, hint } = asFailure(error);
-    if (settings.disabled === undefined || code !== 'rehearsal-failed') throw error;
+    const failure = asFailure(error);
+    if (settings.disabled === undefined || failure.code !== 'rehearsal-failed') throw error;
     return open({ ...settings, ...settings.disabled }).catch((other: unknown) => {
       input.signal.throwIfAborted();
-      const both = `${message}. Nor did the disabled seal open it: ${asFailure(other).message}`;
-      throw new Failure(code, both, { cause: error, hint });
+      const both = words`${failure.words}. Nor did the disabled seal open it: ${asFailure(other).words}`;
+      throw failure.with({ message: both, cause: error });
     });
   }
 }
@@ -62,16 +64,16 @@ export function disabledSealAdvice({ seal }: SandboxSettings): string | undefine
 }
 
 /** Says if a saved file is not as OpenBao wrote it. */
-export function warnOfForm({ archive }: Sandbox, log: (line: string) => void): void {
-  const warning = toleratedWarning(archive);
-  if (warning !== undefined) log(`warning: ${warning}`);
+export function warnOfForm({ archive }: Sandbox, log: (line: Words) => void): void {
+  const oddity = toleratedWarning(archive);
+  if (oddity !== undefined) log(warning(oddity));
 }
 
 /** Opens backups for reading. A backup that stays sealed is a `config` failure. */
 export function sandboxOpener(
   reader: SnapshotReader,
   settingsFor: SettingsFor,
-  { log, signal }: { readonly log: (line: string) => void; readonly signal: AbortSignal },
+  { log, signal }: { readonly log: (line: Words) => void; readonly signal: AbortSignal },
 ): WithSandbox {
   return async (manifest, read) => {
     const settings = await settingsFor(manifest, reader);
@@ -88,7 +90,7 @@ export function sandboxOpener(
       if (sandbox.open === undefined) throw sealed(manifest, settings);
       const advice = disabledSealAdvice(used);
       if (advice !== undefined)
-        log(`warning: ${manifest.key} does not open with the servers' seal: ${advice}`);
+        log(warning(`backup ${nameOf(manifest.key)} does not open with the servers' seal: ${advice}`));
       const { token, clusterId } = sandbox.open;
       return await read({ node: sandbox.node, token, clusterId, time: manifest.finished, signal });
     } finally {
@@ -101,16 +103,9 @@ function sealed({ key, seal }: BackupFacts, { threshold }: SandboxSettings): Fai
   if (threshold !== undefined) return new NeedsUnsealKeys(key, threshold);
   return new Failure(
     'config',
-    `${key}: needs the ${seal.type} seal of the cluster, and --seal-file is missing`,
+    about(key, words`needs the ${seal.type} seal of the cluster, and ${flag('seal-file')} is missing`),
     {
       hint: 'Name the configuration file of the servers, which has the stanza seal. Unseal and recovery keys do not open such a backup.',
     },
   );
-}
-
-/** Puts the key of the backup at the start of a failure's message. */
-export function withKey(key: string, failure: Failure): Failure {
-  const { code, message, hint } = failure;
-  if (message.startsWith(key)) return failure;
-  return new Failure(code, `${key}: ${message}`, { cause: failure, ...(hint !== undefined && { hint }) });
 }

@@ -12,6 +12,8 @@ import { snapshotKeyOf, type Listing } from './listing.ts';
 import { missingManifest } from './manifest-io.ts';
 import { readPast, type ReadJson } from './read-past.ts';
 import { sidecarKey } from './sidecars.ts';
+import type { Words } from '../../base/words.ts';
+import { about, nameOf } from '../../archive/backup-names.ts';
 
 /** Something that is named like a backup and cannot be restored as it is. */
 export interface Unusable {
@@ -37,7 +39,7 @@ export interface Catalogue extends History {
   /** Manifests without their snapshot: its deletion was interrupted, or it has not been copied here yet. */
   readonly withoutObject: readonly Leftover[];
   /** Messages about backups whose manifest is invalid or unreadable. They are left alone. */
-  readonly invalid: readonly string[];
+  readonly invalid: readonly Words[];
   /** Snapshots whose manifest is in an archive tier. Only their keys are known: time, kind, and the start of the cluster ID. */
   readonly archived: readonly ObjectInfo[];
   /** Everything that is named like a backup and is not in `backups`. The oldest key comes first. */
@@ -50,7 +52,7 @@ export interface Catalogue extends History {
   readonly lastModified: Date;
   /** When it received each snapshot, by their keys. */
   readonly modified: ReadonlyMap<string, Date>;
-  /** The same by the listing alone. In `modified`, a manifest can claim an earlier time. */
+  /** Upload times from the listing, ignoring manifests, which can claim an earlier time in `modified`. */
   readonly received: ReadonlyMap<string, Date>;
   /** When each snapshot was last marked as restored, by the store's clock. */
   readonly restored: ReadonlyMap<string, Date>;
@@ -81,10 +83,10 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   for (const { key, stored } of read.backups) if (stored !== undefined) modified.set(key, stored);
   const { usable: backups, marked } = splitMarked(read.backups, listing);
   const failed = [...read.failed, ...marked];
-  const unusable = [...failed, ...orphans.map(withoutManifest), ...withoutObject.map(withoutSnapshot)].sort(
+  const unusable = [...failed, ...orphans.map(unusableOrphan), ...withoutObject.map(unusableLeftover)].sort(
     byKey,
   );
-  const invalid = failed.map(({ failure }) => failure.message).sort();
+  const invalid = failed.toSorted(byKey).map(({ failure }) => failure.words);
   const archivedKeys = new Set(failed.filter(({ reason }) => reason === 'archived').map(({ key }) => key));
   const archived = whole.filter(({ key }) => archivedKeys.has(key));
   const times = { lastModified, modified, received, restored: restoreMarks(listing) };
@@ -104,7 +106,7 @@ function restoreMarks({ objects, snapshots }: Listing): Map<string, Date> {
   );
 }
 
-function withoutManifest({ key, modified }: ObjectInfo): Unusable {
+function unusableOrphan({ key, modified }: ObjectInfo): Unusable {
   return { key, reason: 'no-manifest', failure: missingManifest(key), stored: modified };
 }
 
@@ -120,9 +122,9 @@ async function readLeftovers(manifests: readonly ObjectInfo[], source: Catalogue
   return leftovers.sort(byKey);
 }
 
-function withoutSnapshot(manifest: Leftover): Unusable {
+function unusableLeftover(manifest: Leftover): Unusable {
   const key = snapshotKeyOf(manifest.key);
-  const failure = new Failure('object-missing', `${key}: has a manifest, but the snapshot is missing`, {
+  const failure = new Failure('object-missing', about(key, 'has a manifest, but the snapshot is missing'), {
     hint: 'It was deleted, or has not been copied here yet.',
   });
   return { key, reason: 'no-snapshot', failure, stored: manifest.modified };
@@ -170,12 +172,12 @@ async function readBackup(snapshot: ObjectInfo, source: CatalogueSource): Promis
   const manifest = await source.manifest(key);
   if (manifest === undefined) {
     if (!(await source.exists(key))) return undefined;
-    throw new Failure('object-missing', `${manifestKey(key)}: is listed, but the store cannot find it`);
+    throw new Failure('object-missing', about(manifestKey(key), 'is listed, but the store cannot find it'));
   }
   if (manifest.bytes !== bytes)
     throw new Failure(
       'not-a-backup',
-      `${key}: has ${bytes} bytes, but ${manifest.bytes} according to its manifest`,
+      about(key, `has ${bytes} bytes, but ${manifest.bytes} according to its manifest`),
     );
   // The order and the age of backups must not depend on when they were copied.
   const { firstStored = modified } = manifest;
@@ -201,8 +203,8 @@ function splitMarked(
 }
 
 function markedFailure(key: string): Failure {
-  return new Failure('snapshot-unproven', `${key}: is damaged: it failed a verification`, {
-    hint: 'Replace it with a good copy if you have one. The mark ends when it passes: verify it by its key, or back up and rehearse.',
+  return new Failure('snapshot-unproven', about(key, 'is damaged: it failed a verification'), {
+    hint: `Replace it with a good copy if you have one. The mark ends when it passes: verify ${nameOf(key)}, or back up and rehearse.`,
   });
 }
 

@@ -102,5 +102,5 @@ test.each([
   [{ count: 1, versioned: true }, []],
   [{ count: 0 }, []],
 ] as const)('check points out overwritten and hidden backups: %j', (found, lines) => {
-  expect(describeChanges({ bytes: 0, ...found })).toEqual(lines);
+  expect(describeChanges({ bytes: 0, ...found }).map(String)).toEqual(lines);
 });

@@ -3,6 +3,7 @@ import { manifestKey, parseObjectKey } from '../../archive/keys.ts';
 import type { Histories, ObjectVersion } from '../../stores/store.ts';
 import { isMarker } from '../../stores/versions.ts';
 import type { Listing } from './listing.ts';
+import { warning, type Words } from '../../base/words.ts';
 
 /** Milliseconds for which an overwritten backup is reported. */
 const OVERWRITES_SHOWN = 7 * 24 * 3_600_000;
@@ -118,8 +119,8 @@ export function overwrittenMessage({ count, first }: NonNullable<Inventory['over
 }
 
 /** What `check` adds to the number of backups, which alone would hide overwritten and deleted ones. */
-export function describeChanges(inventory: Inventory | undefined): string[] {
-  if (inventory?.overwritten !== undefined) return [`warning: ${overwrittenMessage(inventory.overwritten)}`];
+export function describeChanges(inventory: Inventory | undefined): Words[] {
+  if (inventory?.overwritten !== undefined) return [warning(overwrittenMessage(inventory.overwritten))];
   if (inventory?.versioned !== true || inventory.count > 0) return [];
   return ['If backups were deleted, backup-executor list shows how to read their versions.'];
 }

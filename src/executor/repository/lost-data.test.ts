@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import { manifestKey } from '../../archive/keys.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { LATEST, selectBackup } from './select.ts';
+import { shortId } from '../../archive/short-id.ts';
 
 const { signal } = new AbortController();
 const [kept, latest] = [backup(9), backup(8)];
@@ -16,12 +17,16 @@ test.each([
   const warnings = async (accepted?: string): Promise<string[]> => {
     const found: string[] = [];
     const selector = { wanted: LATEST, withoutManifest: false, now: NOW, accepted };
-    await selectBackup(repositoryIn(store), { ...selector, warn: (each) => found.push(each) }, signal);
+    await selectBackup(
+      repositoryIn(store),
+      { ...selector, warn: (each) => found.push(String(each)) },
+      signal,
+    );
     return found.filter((each) => each.includes('lacks data'));
   };
   expect(await warnings()).toEqual([]);
 
   store.bucket.put(`${kept.key}.keep`, Buffer.from('x'), latest.finished);
-  expect(await warnings()).toEqual([expect.stringContaining(`the older ${kept.key}`)]);
+  expect(await warnings()).toEqual([expect.stringContaining(`the older ${shortId(kept.key)}`)]);
   expect(await warnings(latest.key)).toEqual([]);
 });

@@ -3,6 +3,8 @@ import { isSameBackup, manifestKey } from '../../archive/keys.ts';
 import { parseManifest, type BackupManifest } from '../../archive/manifest.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { readText, type TextReader } from './small-objects.ts';
+import { words } from '../../base/words.ts';
+import { about } from '../../archive/backup-names.ts';
 
 /** Timeout for writing a manifest, in milliseconds. It is written even after a stop signal, since its snapshot is stored. */
 const WRITE_TIMEOUT = 20_000;
@@ -27,15 +29,18 @@ export async function readManifest(
   }
   const manifest = parseManifest(text, name);
   if (!isSameBackup(manifest.key, key)) {
-    throw new Failure('not-a-backup', `${name}: describes ${manifest.key} instead of the object next to it`);
+    throw new Failure(
+      'not-a-backup',
+      about(name, `describes ${manifest.key} instead of the object next to it`),
+    );
   }
   return { ...manifest, key };
 }
 
 /** The error for a snapshot that has no manifest. */
 export function missingManifest(key: string): Failure {
-  return new Failure('not-a-backup', `${key}: has no manifest, so it is not a verified backup`, {
-    hint: 'The run may have been interrupted before writing it. To verify and use it anyway, name its key and add --without-manifest.',
+  return new Failure('not-a-backup', about(key, 'has no manifest, so it is not a verified backup'), {
+    hint: 'The run may have been interrupted before writing it. To verify and use it anyway, give its name and add --without-manifest.',
   });
 }
 
@@ -65,9 +70,10 @@ export async function writeManifest(store: ObjectStore, manifest: BackupManifest
 }
 
 function manifestFailure(key: string, cause: unknown): Failure {
-  const { code, message } =
+  const failure =
     cause instanceof Failure ? cause : new Failure('store-unreachable', 'the store does not respond');
-  return new Failure(code, `${key} is stored, but its manifest could not be written: ${message}`, {
+  return failure.with({
+    message: words`${key} is stored, but its manifest could not be written: ${failure.words}`,
     cause,
     hint: 'It is not a backup yet. The next successful run verifies it and writes the manifest.',
   });

@@ -45,8 +45,3 @@ const DAMAGE: ReadonlySet<FailureCode> = new Set([
 export function isDamage(error: unknown): boolean {
   return error instanceof Failure && DAMAGE.has(error.code);
 }
-
-/** A message about an object without the key at its start. Elsewhere the key is part of a sentence. */
-export function withoutKey(message: string, key: string): string {
-  return message.startsWith(`${key}: `) ? message.slice(key.length + 2) : message;
-}

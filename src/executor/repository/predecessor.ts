@@ -3,9 +3,11 @@ import type { Inventory } from '../../api/report.ts';
 import { acceptsBackup, backupName } from '../../history/acceptance.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { byFinish, latestBackup, newestBackup } from '../../history/latest.ts';
-import type { LatestQuery } from '../../history/verdict.ts';
+import { mayBeAccepted, type LatestQuery, type Verdict } from '../../history/verdict.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
+import { words, flag, byPlace, joinWords, type Words } from '../../base/words.ts';
+import { nameOf, sentences, nameToRestore } from '../../archive/backup-names.ts';
 
 /** `inventory.predecessor`. */
 export function summarizePredecessors(earlier: readonly ListedBackup[], now: Date): Inventory['predecessor'] {
@@ -33,14 +35,14 @@ const NAMED_CLUSTERS = 4;
  * Why `latest` refuses a backup of a rebuilt cluster. After a second loss, the newest earlier cluster is empty too.
  * @param earlier see {@link latestOfEach}
  */
-export function ambiguousMessage({ key }: ListedBackup, earlier: readonly ListedBackup[]): string {
-  const named = earlier.slice(0, NAMED_CLUSTERS).map((each) => each.key);
+export function ambiguousMessage({ key }: ListedBackup, earlier: readonly ListedBackup[]): Words {
+  const named = earlier.slice(0, NAMED_CLUSTERS).map((each) => nameToRestore(each.key));
   const more = earlier.length > named.length ? ` and ${earlier.length - named.length} more` : '';
   const [count, others] =
     earlier.length === 1
       ? ['two', 'an earlier one, which has']
       : [earlier.length + 1, 'earlier ones, which have'];
-  return `latest can mean ${count} backups: ${key} of the newest cluster with this name, or ${named.join(', ')}${more} of ${others} other data`;
+  return words`latest can mean ${count} backups: ${nameToRestore(key)} of the newest cluster with this name, or ${joinWords(named, ', ')}${more} of ${others} other data`;
 }
 
 type Known = Pick<Catalogue, 'backups' | 'unusable' | 'acceptances'>;
@@ -68,11 +70,25 @@ export function unusablePredecessorNote(
   history: Known,
   latest: ListedBackup,
   accepted: string | undefined,
-): string | undefined {
+): Words | undefined {
   const found = unusablePredecessor(history, latest, accepted);
-  return (
-    found &&
-    `${latest.key} may lack the data of an earlier cluster with this name, whose backups cannot be used: ` +
-      `${found.failure.message}. If that data is no longer needed, set --accepted-backup to ${latest.key}`
+  if (found === undefined) return undefined;
+  return sentences(
+    words`backup ${nameOf(latest.key)} may lack the data of an earlier cluster with this name, whose backups cannot be used: ${found.failure.words}.`,
+    offerToAccept({ latest, doubts: [] }, 'that data'),
   );
+}
+
+/**
+ * How to give up the data of an earlier cluster; undefined unless {@link mayBeAccepted}. It has the full name of the backup: the
+ * operator compares the annotation with names, and a setting outlasts the backup that an ID is looked up by.
+ * @param data what the sentence calls that data
+ */
+export function offerToAccept(verdict: Pick<Verdict, 'latest' | 'doubts'>, data: string): Words | undefined {
+  if (verdict.latest === undefined || !mayBeAccepted(verdict)) return undefined;
+  const setting = byPlace({
+    kubernetes: 'the annotation openbao.org/accepted-backup of the OpenBaoCluster',
+    machine: flag('accepted-backup'),
+  });
+  return words`If ${data} is no longer needed, set ${setting} to ${verdict.latest.key}.`;
 }

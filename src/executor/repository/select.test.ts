@@ -9,6 +9,7 @@ import { judge, type LatestQuery } from '../../history/verdict.ts';
 import { summarizePredecessors } from './predecessor.ts';
 import { ago, backup, NOW, LOCATION, repositoryIn, storeWith } from '../testing/backups.ts';
 import { findUnusable } from './unusable.ts';
+import { shortId } from '../../archive/short-id.ts';
 
 test('the latest backup is one of the given origin, if it has made any', async () => {
   const [own, other] = [
@@ -140,7 +141,9 @@ test('latest warns if retention keeps an older backup for its data', async () =>
   const warn = jest.fn();
   expect(await outcome(store, { warn })).toBe(latest.key);
   await outcome(store, { warn, accepted: latest.key });
-  expect(warn.mock.calls).toEqual([[expect.stringContaining(`lacks data of the older ${good.key}`)]]);
+  expect(warn.mock.calls).toEqual([
+    [expect.stringContaining(`lacks data of the older ${shortId(good.key)}`)],
+  ]);
 });
 
 test('archived backups are known by their keys, and selecting one fails as archived', async () => {
@@ -163,7 +166,7 @@ describe('a backup from the future', () => {
   test('is named and skipped if the store received a real one later', async () => {
     const warn = jest.fn();
     expect(await outcome(storedAt(ago(2 * HOUR)), { warn })).toBe(real.key);
-    expect(warn.mock.calls).toEqual([[expect.stringMatching(`${future.key}: .* in the future`)]]);
+    expect(warn.mock.calls.map(String)).toEqual([expect.stringMatching(`${future.key}: .* in the future`)]);
   });
 
   test('is an error if it may have the newest data: the clock of this machine may be the wrong one', async () => {
@@ -194,7 +197,7 @@ test('latest warns after a restore of an older backup, until the next backup', a
     return warn.mock.calls.flat();
   };
   expect(await warnings(saved(3), good)).toEqual([
-    expect.stringMatching(`^${bad.key} .*discarded.*${good.key}`),
+    expect.stringMatching(`^backup ${shortId(bad.key)} .*discarded.*${shortId(good.key)}`),
   ]);
   expect(await warnings(saved(4), saved(3))).toEqual([expect.stringContaining(`${saved(3).key} has since`)]);
   expect(await warnings(saved(3), bad)).toEqual([]);
@@ -334,7 +337,7 @@ describe('a cluster that was created again', () => {
       signal,
     );
     expect(await Array.fromAsync(tried)).toMatchObject([{ manifest: { key: empty.key } }]);
-    expect(warn.mock.calls).toEqual([[expect.stringContaining(lost.key)]]);
+    expect(warn.mock.calls.map(String)).toEqual([expect.stringContaining(lost.key)]);
   });
 
   test('counts its predecessors if there are several', () => {
@@ -465,7 +468,7 @@ describe('a cluster that was created again', () => {
     const warn = jest.fn();
     expect(await outcome(store, { warn })).toBe(empty.key);
     await outcome(store, { warn, accepted: empty.key });
-    expect(warn.mock.calls).toEqual([[expect.stringMatching(`earlier cluster .*${lost.key}`)]]);
+    expect(warn.mock.calls.map(String)).toEqual([expect.stringMatching(`earlier cluster .*${lost.key}`)]);
   });
 
   test('is no predecessor of the cluster before it', async () => {

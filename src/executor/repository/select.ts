@@ -16,17 +16,18 @@ import { keyOf } from './find-by-id.ts';
 import { findMisdated, latestBackup, misdatedMessage } from '../../history/latest.ts';
 import { overwrittenMessage } from './lost-backups.ts';
 import { missingManifest } from './manifest-io.ts';
-import { withoutKey } from './object-faults.ts';
-import { ambiguousMessage, latestOfEach, unusablePredecessorNote } from './predecessor.ts';
+import { ambiguousMessage, latestOfEach, offerToAccept, unusablePredecessorNote } from './predecessor.ts';
 import type { Repository } from './repository.ts';
 import { futureBackups, mayBeRunning, newerUnusable, type BackupHistory } from './unusable.ts';
 import { requireWholeListing } from './unlisted-note.ts';
 import { hintForEmpty } from './unlisted.ts';
+import { words, byPlace, type Words } from '../../base/words.ts';
+import { about, problemOf, sentences, nameToRestore } from '../../archive/backup-names.ts';
 
 /** The word that stands for the newest backup of a cluster. */
 export const LATEST = 'latest';
 
-const NAME_ONE = 'Name the key of the one that you want (source.key of an OpenBaoRestore).';
+const NAME_ONE = words`Name the backup that you want${byPlace({ kubernetes: ' (source.key of an OpenBaoRestore)' })}.`;
 
 /** A backup that a selector has found. */
 export interface SelectedBackup {
@@ -39,14 +40,14 @@ export interface SelectedBackup {
 
 /** Which backup to use. */
 export interface BackupSelector extends LatestQuery {
-  /** Key of an object, or {@link LATEST}. */
+  /** Key of an object, a short ID, or {@link LATEST}. */
   readonly wanted: string;
   /** Also accept an object whose manifest is missing or invalid. */
   readonly withoutManifest: boolean;
   /** Only warn of a predecessor's backups: for a command that tests the backups of the current cluster. */
   readonly ignorePredecessor?: boolean;
   /** Receives warnings that do not prevent the selection. */
-  readonly warn?: (warning: string) => void;
+  readonly warn?: (warning: Words) => void;
   /** The error for a doubt about `latest`, for a command that replaces data. Without it, a doubt is a warning. */
   readonly refusal?: ((key: string, doubt: Doubt) => Failure) | undefined;
 }
@@ -76,13 +77,13 @@ export async function selectBackup(
   if (overwritten !== undefined) selector.warn?.(overwrittenMessage(overwritten));
   const [newer] = skipped;
   if (newer === undefined) return { key: manifest.key, manifest, doubts };
-  const { message, hint } = newer.failure;
+
   const code = newer.reason === 'unreadable' ? 'store-forbidden' : newer.failure.code;
   throw new Failure(
     code,
-    `${newer.key} is newer than ${manifest.key}, and cannot be used: ${withoutKey(message, newer.key)}`,
+    words`${newer.key} is newer than ${nameToRestore(manifest.key)}, and cannot be used: ${problemOf(newer.failure, newer.key)}`,
     {
-      hint: olderHint(manifest, hint),
+      hint: olderHint(manifest, newer.failure.hintWords, nameToRestore(manifest.key)),
       cause: newer.failure,
     },
   );
@@ -127,9 +128,12 @@ export function notesOnOffered(history: History, offered: ListedBackup): string[
   return doubtsOfRestores(history, offered, restores).map(({ message }) => message);
 }
 
-/** Adds the offer of an older backup to the hint for an unusable one. */
-export function olderHint({ key }: BackupManifest, hint = ''): string {
-  return `${hint} The next older backup is ${key}: to use it, name its key.`.trim();
+/**
+ * Adds the offer of an older backup to the hint for an unusable one.
+ * @param name its ID is enough only if the settings name its folder
+ */
+export function olderHint({ key }: BackupManifest, hint?: Words, name: Words = key): Words {
+  return sentences(hint, words`The next older backup is ${name}: to use it, name it instead.`);
 }
 
 async function selectByKey(
@@ -145,16 +149,16 @@ async function selectByKey(
       selector.withoutManifest && error instanceof Failure && error.code === 'store-forbidden';
     if (!isInvalid && !mayBeMissing) throw error;
     if (!selector.withoutManifest) {
-      const hint = error.hint ?? 'To verify and use the snapshot anyway, add --without-manifest.';
-      throw new Failure(error.code, error.message, { hint, cause: error });
+      const hint = error.hintWords ?? 'To verify and use the snapshot anyway, add --without-manifest.';
+      throw error.with({ hint, cause: error });
     }
-    selector.warn?.(`ignoring the manifest: ${error.message}`);
+    selector.warn?.(words`ignoring the manifest: ${error.words}`);
     return undefined;
   });
   if (manifest !== undefined) return { key, manifest };
   if (!(await repository.exists(key, signal))) {
-    throw new Failure('object-missing', `${key}: no such object in ${repository.url}`, {
-      hint: 'backup-executor list shows the backups that are there, and .status.backup.recent of the OpenBaoCluster the newest ones.',
+    throw new Failure('object-missing', about(key, `no such object in ${repository.url}`), {
+      hint: words`backup-executor list shows the backups that are there${byPlace({ kubernetes: ', and .status.backup.recent of the OpenBaoCluster the newest ones' })}.`,
     });
   }
   if (selector.withoutManifest) return { key };
@@ -212,7 +216,7 @@ function warnOfOthers(history: Catalogue, found: Candidate, selector: BackupSele
       warn(`${each.key} is newer and has no manifest yet; its run may still be in progress`);
   }
   for (const { key, failure } of futureBackups(history.backups, now)) {
-    if (!found.skipped.some((each) => each.key === key)) warn(failure.message);
+    if (!found.skipped.some((each) => each.key === key)) warn(failure.words);
   }
 }
 
@@ -229,7 +233,10 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
     hint:
       newest === undefined
         ? fix
-        : `${unusable.length} cannot be used. The newest: ${newest.failure.message}. ${newest.failure.hint ?? ''}`.trim(),
+        : sentences(
+            words`${unusable.length} cannot be used. The newest: ${newest.failure.words}.`,
+            newest.failure.hintWords,
+          ),
   });
 }
 
@@ -249,10 +256,7 @@ function requireDecided(
   if (selector.ignorePredecessor) return selector.warn?.(message);
   const restored = doubts.find(({ reason }) => reason === 'Restored');
   if (restored !== undefined) selector.warn?.(restored.message);
-  const accept =
-    ' If the earlier data is no longer needed, set --accepted-backup (the annotation ' +
-    `openbao.org/accepted-backup of the OpenBaoCluster) to ${latest.key}.`;
-  const hint = NAME_ONE + (restored ? '' : accept);
+  const hint = sentences(NAME_ONE, offerToAccept({ latest, doubts }, 'the earlier data'));
   throw new AmbiguousLatest('config', message, { hint });
 }
 
@@ -271,7 +275,7 @@ function warnOfOffered(history: Catalogue, offered: ListedBackup, selector: Back
   );
   if (newer === undefined) return;
   selector.warn?.(
-    `the earlier cluster has a newer backup than ${offered.key}, which cannot be used: ${newer.failure.message}`,
+    words`the earlier cluster has a newer backup than ${nameToRestore(offered.key)}, which cannot be used: ${newer.failure.words}`,
   );
 }
 
@@ -279,6 +283,6 @@ function requireOrder({ backups }: BackupHistory, selected: ListedBackup, { befo
   const misdated = findMisdated(backups, selected, before);
   if (misdated === undefined) return;
   throw new AmbiguousLatest('config', misdatedMessage(selected, misdated), {
-    hint: 'A clock was probably wrong. Name the key of the one that you want, or make a new backup.',
+    hint: 'A clock was probably wrong. Name the backup that you want, or make a new backup.',
   });
 }

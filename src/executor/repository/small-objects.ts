@@ -1,5 +1,6 @@
 import { Failure } from '../../base/failure.ts';
 import type { ObjectStore } from '../../stores/store.ts';
+import { about } from '../../archive/backup-names.ts';
 
 /** A manifest is about 1 kB; a much larger object is something else. */
 const MAX_MANIFEST = 64 * 1024;
@@ -24,7 +25,7 @@ export async function readSmall(
 ): Promise<Buffer> {
   const { bytes, chunks } = await store.read(key, signal);
   if (bytes > maxBytes)
-    throw new Failure('not-a-backup', `${key}: is too large for a manifest (${bytes} bytes)`);
+    throw new Failure('not-a-backup', about(key, `is too large for a manifest (${bytes} bytes)`));
   const parts: Buffer[] = [];
   for await (const chunk of chunks) parts.push(Buffer.from(chunk));
   return Buffer.concat(parts);

@@ -5,6 +5,8 @@ import { manifestKey } from '../../archive/keys.ts';
 import { parseManifest } from '../../archive/manifest.ts';
 import type { SelectedBackup } from './select.ts';
 import { unwrapping, type SnapshotReader } from './snapshot-reader.ts';
+import { words, type Words } from '../../base/words.ts';
+import { about } from '../../archive/backup-names.ts';
 
 /** Bytes that are read at a time. */
 const READ_SIZE = 256 * 1024;
@@ -27,7 +29,7 @@ async function* chunksOf(path: string, signal: AbortSignal): AsyncGenerator<Buff
  * A snapshot on this machine, with its manifest if that was downloaded too.
  * @throws {Failure} `object-missing`; `config` for a folder or a pipe, or if it may not be read
  */
-export async function selectFile(path: string, warn?: (warning: string) => void): Promise<SelectedBackup> {
+export async function selectFile(path: string, warn?: (warning: Words) => void): Promise<SelectedBackup> {
   const found = await stat(path).catch((error: unknown) => {
     throw unreadable(path, error);
   });
@@ -44,7 +46,7 @@ export async function selectFile(path: string, warn?: (warning: string) => void)
   try {
     return { key: path, manifest: { ...parseManifest(text, name), key: path } };
   } catch (error) {
-    warn?.(`ignoring the manifest: ${asFailure(error).message}`);
+    warn?.(words`ignoring the manifest: ${asFailure(error).words}`);
     return { key: path };
   }
 }
@@ -52,10 +54,10 @@ export async function selectFile(path: string, warn?: (warning: string) => void)
 function unreadable(path: string, cause: unknown): Failure {
   const { code = '' } = cause as NodeJS.ErrnoException;
   if (['ENOENT', 'ENOTDIR'].includes(code))
-    return new Failure('object-missing', `${path}: no such file`, { cause });
+    return new Failure('object-missing', about(path, 'no such file'), { cause });
   if (!['EACCES', 'EPERM'].includes(code))
-    return new Failure('store-failed', `${path}: cannot be read: ${messageOf(cause)}`, { cause });
-  return new Failure('config', `${path}: permission denied`, {
+    return new Failure('store-failed', about(path, `cannot be read: ${messageOf(cause)}`), { cause });
+  return new Failure('config', about(path, 'permission denied'), {
     cause,
     hint: 'Only its owner can read a saved snapshot: run the command as that user.',
   });

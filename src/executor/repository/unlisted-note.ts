@@ -51,7 +51,7 @@ export async function requireWholeListing(
   const isListed = modified.has(key) && orphans.every((each) => each.key !== key);
   if (isListed || !(await repository.exists(manifestKey(key), signal))) return;
   throw new Failure('store-failed', `${key} is newer than ${selected}, but the store does not list it`, {
-    hint: 'Name one of the two by its key. backup-executor check names the cause.',
+    hint: 'Give the full name of one of the two. backup-executor check names the cause.',
   });
 }
 

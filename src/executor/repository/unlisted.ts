@@ -5,12 +5,14 @@ import { manifestKey, parseObjectKey } from '../../archive/keys.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { isFuture } from '../../history/latest.ts';
 import { listObjects, type Listing } from './listing.ts';
+import { words, field, flag, byPlace, type Words } from '../../base/words.ts';
+import { about } from '../../archive/backup-names.ts';
 
 /** The store has accepted an object, but does not list it. Whatever relies on a listing would miss backups. */
 export class Unlisted extends Failure {
-  constructor(key: string, cause: string, hint: string) {
-    super('store-failed', `${key}: is stored, but the store does not list it${cause}`, {
-      hint: `Until it does, latest and copies miss new backups. ${hint}`,
+  constructor(key: string, cause: string, hint: Words) {
+    super('store-failed', about(key, `is stored, but the store does not list it${cause}`), {
+      hint: words`Until it does, latest and copies miss new backups. ${hint}`,
     });
   }
 }
@@ -75,14 +77,12 @@ async function explain(folder: StoreFolder, key: string, signal: AbortSignal): P
   }
   const waited = ` after ${formatDuration(listingWait)}`;
   if (!(await isListedAlone(store, key, signal))) {
-    const hint =
-      'If the store lists new objects later than that, raise --listing-wait (BACKUP_LISTING_WAIT).';
+    const hint = words`If the store lists new objects later than that, raise ${byPlace({ kubernetes: '--listing-wait (BACKUP_LISTING_WAIT)', machine: flag('listing-wait') })}.`;
     return new Unlisted(key, waited, hint);
   }
   const hint =
     store.versions?.isSeen === true
-      ? 'The list of the folder is cached, or ends early after many deletions: SeaweedFS with versions needs 4.39 or later, ' +
-        'or a proxy that passes on its header Server. For now, use a new target.pathPrefix.'
+      ? words`The list of the folder is cached, or ends early after many deletions: SeaweedFS with versions needs 4.39 or later, or a proxy that passes on its header Server. For now, use a new ${field('spec.backup.target.pathPrefix')}.`
       : 'The list of the folder is out of date: a proxy or CDN before the store must not cache listings.';
   return new Unlisted(key, `${waited}, except by its own name`, hint);
 }
@@ -108,8 +108,9 @@ export function hiderHint(key: string): string {
 }
 
 /** What to do about a folder in which no backup is listed. */
-export function hintForEmpty({ hider }: { readonly hider?: string | undefined }): string {
-  return hider === undefined ? 'Check --path-prefix, --namespace and --cluster.' : hiderHint(hider);
+export function hintForEmpty({ hider }: { readonly hider?: string | undefined }): Words {
+  if (hider !== undefined) return hiderHint(hider);
+  return words`Check ${flag('path-prefix')}, ${flag('namespace')} and ${flag('cluster')}.`;
 }
 
 /** Undefined if the store does not say. */

@@ -4,6 +4,8 @@ import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
 import type { LatestQuery } from '../../history/verdict.ts';
 import { isFuture, latestBackup, type LatestFilter } from '../../history/latest.ts';
+import { about, nameToRestore } from '../../archive/backup-names.ts';
+import { words } from '../../base/words.ts';
 
 /** The part of a catalogue that is needed here. Snapshots that were adopted since may be in both lists. */
 export type BackupHistory = Pick<Catalogue, 'backups' | 'unusable' | 'hider'>;
@@ -30,8 +32,8 @@ export function futureBackups(backups: readonly ListedBackup[], now: Date): Unus
   return backups
     .filter(({ finished }) => isFuture(finished, now))
     .map(({ key, finished, stored = finished }) => {
-      const message = `${key}: is dated ${finished.toISOString()}, which is in the future`;
-      const hint = 'Check the clocks of this machine and of the one that made it. To use it, name its key.';
+      const message = about(key, `is dated ${finished.toISOString()}, which is in the future`);
+      const hint = words`Check the clocks of this machine and of the one that made it. To use it, name it: ${nameToRestore(key)}.`;
       return { key, reason: 'future', stored, failure: new Failure('not-a-backup', message, { hint }) };
     });
 }

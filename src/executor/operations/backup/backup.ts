@@ -18,6 +18,8 @@ import type { StoredObject } from '../../../stores/store.ts';
 import { UploadLost } from '../../../stores/failures.ts';
 import { uploadSnapshot } from './upload-snapshot.ts';
 import type { Repository } from '../../repository/repository.ts';
+import { words, warning, type Words } from '../../../base/words.ts';
+import { sentences } from '../../../archive/backup-names.ts';
 
 /** What a backup works with. */
 export interface BackupInput {
@@ -36,7 +38,7 @@ export interface BackupInput {
   readonly version: string;
   readonly now: () => Date;
   /** Called with a line for people about each attempt that failed and is not the last. */
-  readonly log: (line: string) => void;
+  readonly log: (line: Words) => void;
   /** Called with the number of bytes read so far; starts again from 0 with a new attempt. */
   readonly progress: (bytes: number) => void;
   readonly signal: AbortSignal;
@@ -47,7 +49,7 @@ export interface BackupResult {
   readonly manifest: BackupManifest;
   readonly stored: StoredObject;
   /** Why a later run may fail. */
-  readonly warning?: string | undefined;
+  readonly warning?: Words | undefined;
   /** Set if no leader has confirmed that it has the latest data. */
   readonly withoutLeader?: true;
 }
@@ -84,7 +86,7 @@ export function makeBackup(input: BackupInput): Promise<BackupResult> {
     shouldRetry: (error) => {
       const isUploadLost = error instanceof UploadLost;
       const isTransient = isUploadLost || (error instanceof Failure && TRANSIENT.has(error.code));
-      if (isTransient) input.log(error.message);
+      if (isTransient) input.log(error.words);
       standbys &&= isUploadLost;
       return isTransient;
     },
@@ -94,8 +96,8 @@ export function makeBackup(input: BackupInput): Promise<BackupResult> {
 
 /** After a lost quorum, this gets the last data off the machine before any repair. */
 async function saveSurvivor(input: Attempt, error: unknown): Promise<BackupResult> {
-  const { code, message, hint = '' } = asFailure(error);
-  const survivor = code === 'no-leader' ? await findSurvivor(input.cluster, input.signal) : undefined;
+  const failure = asFailure(error);
+  const survivor = failure.code === 'no-leader' ? await findSurvivor(input.cluster, input.signal) : undefined;
   if (survivor === undefined) throw error;
   const { node, state } = survivor;
   try {
@@ -104,17 +106,15 @@ async function saveSurvivor(input: Attempt, error: unknown): Promise<BackupResul
     const made = await storeBackup(input, node, ({ lastDelivery }, stop) =>
       openSurvivorSnapshot(node, login.token, { ...input.limits, lastDelivery }, stop),
     );
-    const warning = `no leader responds, so this is the data of the standby ${node.address}: it may lack the last writes. Nothing is deleted`;
-    return { ...made, warning, withoutLeader: true };
+    const doubt = `no leader responds, so this is the data of the standby ${node.address}: it may lack the last writes. Nothing is deleted`;
+    return { ...made, warning: doubt, withoutLeader: true };
   } catch (other) {
     input.signal.throwIfAborted();
     if (!hasStandbyReads(state)) throw error;
-    if (other !== error) input.log(`warning: the standby gave no backup: ${asFailure(other).message}`);
+    if (other !== error) input.log(warning(words`the standby gave no backup: ${asFailure(other).words}`));
     const save = `bao operator raft snapshot save -address=${shellWord(node.address)} survivor.snap`;
-    throw new Failure(code, message, {
-      cause: error,
-      hint: `${hint} If the quorum is lost, first save what the standby has, with a token from before: ${save}`.trim(),
-    });
+    const advice = `If the quorum is lost, first save what the standby has, with a token from before: ${save}`;
+    throw failure.with({ cause: error, hint: sentences(failure.hintWords, advice) });
   } finally {
     node.close();
   }
@@ -129,11 +129,11 @@ interface Attempt extends BackupInput {
 async function tryBackup(input: Attempt): Promise<BackupResult> {
   const leader = await findLeader(input.cluster, { signal: input.signal, mustBeOnly: true });
   try {
-    const { result, warning } = await withLogin(leader, input.credentials(), input.signal, (token) =>
+    const { result, warning: ofLogin } = await withLogin(leader, input.credentials(), input.signal, (token) =>
       storeBackup(input, leader, (known, stop) => openSnapshot({ ...input, ...known, leader, token }, stop)),
     );
-    if (warning !== undefined) input.log(`warning: ${warning}`);
-    return { ...result, warning };
+    if (ofLogin !== undefined) input.log(warning(ofLogin));
+    return { ...result, warning: ofLogin };
   } finally {
     leader.close();
   }

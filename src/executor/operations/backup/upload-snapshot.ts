@@ -3,6 +3,8 @@ import type { SnapshotSource, SourcedSnapshot } from '../../../openbao/snapshot-
 import type { VerifiedArchive } from '../../../archive/archive.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
 import type { ObjectStore, StoredObject } from '../../../stores/store.ts';
+import { words } from '../../../base/words.ts';
+import { sentences } from '../../../archive/backup-names.ts';
 
 /** Source and destination of a snapshot. */
 export interface SnapshotUpload {
@@ -52,7 +54,7 @@ export async function uploadSnapshot(input: SnapshotUpload): Promise<UploadedSna
 }
 
 /** The failure of a run whose upload could not be removed either. */
-function withLeftoverHint({ code, message, hint = '' }: Failure, left: Failure): Failure {
-  const after = `Parts of the upload may be left in the store (${left.message}); a later run or a lifecycle rule removes them.`;
-  return new Failure(code, message, { hint: `${hint} ${after}`.trim(), cause: left });
+function withLeftoverHint(failure: Failure, left: Failure): Failure {
+  const after = words`Parts of the upload may be left in the store (${left.words}); a later run or a lifecycle rule removes them.`;
+  return failure.with({ hint: sentences(failure.hintWords, after), cause: left });
 }

@@ -8,6 +8,8 @@ import { parseObjectKey } from '../../../archive/keys.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
 import { findingOf, type Finding } from './finding.ts';
 import { rootKeyFailure } from './root-key.ts';
+import { words } from '../../../base/words.ts';
+import { sentences } from '../../../archive/backup-names.ts';
 
 /**
  * What speaks against a restore of `latest`. An archived backup is only a warning, since the store may be that of a copy.
@@ -21,10 +23,13 @@ export function latestFindings(
   const newer = catalogue.unusable.find(({ key }) => key === unusable);
   const check = { side: 'store', check: 'latest', optional: true } as const;
   if (latest === undefined && newer !== undefined && newer.reason !== 'archived') {
-    const { message, hint = '' } = newer.failure;
-    const failure = new Failure('backup-unusable', `no backup can be used. The newest: ${message}`, {
-      hint: `Make a backup now. ${hint}`.trim(),
-    });
+    const failure = new Failure(
+      'backup-unusable',
+      words`no backup can be used. The newest: ${newer.failure.words}`,
+      {
+        hint: sentences('Make a backup now.', newer.failure.hintWords),
+      },
+    );
     return findingOf({ ...check, optional: false }, failure);
   }
   return [newer?.failure, latest && archivedFailure(latest), latest && rootKeyFailure(latest)].flatMap(

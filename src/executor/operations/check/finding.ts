@@ -1,12 +1,13 @@
 import { asFailure, type Failure } from '../../../base/failure.ts';
 import type { Permission } from '../../repository/permissions.ts';
 import { Unlisted } from '../../repository/unlisted.ts';
+import type { Words } from '../../../base/words.ts';
 
 /** The result of one check. */
 export interface Finding extends Check {
   readonly ok: boolean;
   /** What was seen, or what is lost without it. */
-  readonly description: string;
+  readonly description: Words;
   readonly failure?: Failure;
 }
 
@@ -30,18 +31,18 @@ export interface Check {
 }
 
 /** Runs one check; its failure becomes the finding. */
-export async function runCheck(check: Check, test: () => Promise<string>): Promise<Finding> {
+export async function runCheck(check: Check, test: () => Promise<Words>): Promise<Finding> {
   try {
     return { ...check, ok: true, description: await test() };
   } catch (error) {
     const failure = asFailure(error);
     // With a wrong setting or an incomplete listing, backups would go where they are never found.
     const optional = check.optional && failure.code !== 'config' && !(failure instanceof Unlisted);
-    return { ...check, ok: false, optional, description: failure.message, failure };
+    return { ...check, ok: false, optional, description: failure.words, failure };
   }
 }
 
 /** A finding about something that was seen without a test of its own; none without a failure. */
 export function findingOf(check: Check, failure: Failure | undefined): Finding[] {
-  return failure === undefined ? [] : [{ ...check, ok: false, description: failure.message, failure }];
+  return failure === undefined ? [] : [{ ...check, ok: false, description: failure.words, failure }];
 }

@@ -12,7 +12,7 @@ export function smallestPolicy(target: Target): string {
   return policyFor(target, 'all');
 }
 
-/** The same as two policies, so that a key stolen from backups cannot delete. In a folder, the permission to write includes that. */
+/** The same as two policies, so that bucket credentials stolen from backups cannot delete. In a folder, the permission to write includes that. */
 export function splitPolicies(target: Target): SplitPolicies | undefined {
   if (target.provider === 'file') return undefined;
   return { writer: policyFor(target, 'writer'), prune: policyFor(target, 'prune') };
@@ -81,7 +81,7 @@ function googleExtras({ kmsKey, gcs }: Target): string[] {
     ...(kmsKey === undefined
       ? []
       : [
-          'The permission of the store itself to use the key:',
+          'The permission of the store itself to use the KMS key:',
           `  gcloud storage service-agent --authorize-cmek ${kmsKey}`,
         ]),
     ...(account === undefined

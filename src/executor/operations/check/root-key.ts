@@ -27,6 +27,6 @@ export function rootKeyFailure({ seal }: Pick<BackupManifest, 'seal'>): Failure 
   const warning = rootKeyWarning({ sealKeyId: seal.keyId, rootKeyId: seal.rootKeyId });
   if (warning === undefined) return undefined;
   return new Failure('config', warning, {
-    hint: 'A restart of the active server encrypts the root key with the current key. Keep the earlier one until the backups from before that are gone.',
+    hint: 'A restart of the active server encrypts the root key with the current seal key. Keep the earlier one until the backups from before that are gone.',
   });
 }

@@ -7,6 +7,8 @@ import { DEFAULT_SNAPSHOT_LIMITS } from '../../../openbao/snapshot.ts';
 import { openSnapshot } from '../../../openbao/snapshot-source.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
 import { runCheck, type Check, type Finding } from './finding.ts';
+import { words } from '../../../base/words.ts';
+import { sentences } from '../../../archive/backup-names.ts';
 
 const serverCheck = (check: Check['check']): Check => ({ side: 'server', check, optional: false });
 
@@ -41,7 +43,7 @@ export async function checkServer(
     findings.push(
       await runCheck(serverCheck('login'), async () => {
         session = await login(active, credentials(), signal);
-        return session.warning === undefined ? 'works' : `works, but ${session.warning}`;
+        return session.warning === undefined ? 'works' : words`works, but ${session.warning}`;
       }),
     );
     if (session === undefined) return { findings, server };
@@ -114,13 +116,11 @@ async function checkSeal(
       await verifyStream((await openSnapshot(request, signal)).chunks);
       return `${sealType} has signed a snapshot`;
     } catch (error) {
-      const { code, message, hint = '' } = asFailure(error);
-      if (code === 'yielded')
+      const failure = asFailure(error);
+      if (failure.code === 'yielded')
         return 'not tested: the snapshot takes too long. A backup shows whether it works';
-      throw new Failure(code, message, {
-        cause: error,
-        hint: `Check that the servers reach their ${sealType} seal, and that its login is still valid. ${hint}`.trim(),
-      });
+      const advice = `Check that the servers reach their ${sealType} seal, and that its login is still valid.`;
+      throw failure.with({ cause: error, hint: sentences(advice, failure.hintWords) });
     }
   };
   return [await runCheck(serverCheck('seal'), test)];

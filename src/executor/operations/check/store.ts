@@ -7,10 +7,11 @@ import { newestOf, summarizeBackups, verdictOn } from '../../repository/inventor
 import { PERMISSIONS, type Permission } from '../../repository/permissions.ts';
 import type { RetentionPolicy } from '../../../history/retention.ts';
 import { hasLimit } from '../../../history/retention-limits.ts';
-import { judge, type LatestQuery } from '../../../history/verdict.ts';
+import { judge, mayBeAccepted, type LatestQuery } from '../../../history/verdict.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { latestFindings, wouldDeleteOf } from './backups.ts';
 import { findingOf, runCheck, type Finding } from './finding.ts';
+import { words } from '../../../base/words.ts';
 
 /** The findings about the store, and its backups. */
 export interface StoreCheck extends Pick<
@@ -21,6 +22,8 @@ export interface StoreCheck extends Pick<
   readonly verdict?: ReportedVerdict | undefined;
   /** Why a restore of `latest` is refused, besides a predecessor. */
   readonly doubts?: readonly string[];
+  /** Whether to offer accepting `latest` in place of a predecessor's backups. */
+  readonly mayBeAccepted?: boolean;
 }
 
 /** The cluster that a check is for. */
@@ -54,7 +57,7 @@ export async function checkStore(
   await using repository = opened;
   const tested = await checkPermissions(repository, signal);
   const passed = new Set(tested.filter(({ ok }) => ok).map(({ check }) => check));
-  // A key without delete is recommended, as long as another program can read and prune what it writes.
+  // Credentials without delete are recommended, as long as another program can read and prune what they write.
   const mayLackDelete = !hasLimit(viewer.policy) && passed.has('read') && passed.has('list');
   const protection = passed.has('write') && {
     protection: withLock(await readProtection(repository, signal), tested),
@@ -71,7 +74,7 @@ function acceptLock(finding: Finding): Finding {
   const { side, check, optional, failure } = finding;
   if (check !== 'delete' || !(failure instanceof ObjectProtected)) return finding;
   const description =
-    "not determined: the bucket's lock protects the test object. This key may be able to delete what is no longer locked";
+    "not determined: the bucket's lock protects the test object. These credentials may be able to delete what is no longer locked";
   return { side, check, optional, ok: true, description };
 }
 
@@ -79,7 +82,7 @@ function acceptMissingDelete(finding: Finding): Finding {
   const { side, check, optional, failure } = finding;
   if (check !== 'delete' || failure?.code !== 'store-forbidden') return finding;
   const description =
-    'not permitted, and not needed without retention: run prune elsewhere, with its own key';
+    'not permitted, and not needed without retention: run prune elsewhere, with its own bucket credentials';
   return { side, check, optional, ok: true, description };
 }
 
@@ -106,7 +109,7 @@ async function checkPermissions(repository: Repository, signal: AbortSignal): Pr
   for (const check of PERMISSIONS) {
     const finding = await runCheck({ side: 'store', check, optional: check !== 'write' }, tests[check]);
     const consequence = finding.ok ? '' : `; without it: ${CONSEQUENCES[check]}`;
-    findings.push({ ...finding, description: finding.description + consequence });
+    findings.push({ ...finding, description: words`${finding.description}${consequence}` });
     // The other tests need the object that this one writes.
     if (check === 'write' && !finding.ok) break;
   }
@@ -134,6 +137,7 @@ async function summarize(
       latest: latest?.key,
       verdict: verdictOn(catalogue, viewer, verdict),
       doubts: doubts.filter(({ reason }) => reason !== 'OtherCluster').map(({ message }) => message),
+      mayBeAccepted: mayBeAccepted(verdict),
       recent: newestOf(backups, now, origin),
       wouldDelete: hasLimit(policy) ? wouldDeleteOf(await previewPlan(planning)) : undefined,
       findings: [

@@ -4,12 +4,14 @@ import { manifestKey } from '../../../archive/keys.ts';
 import { requireDescribed, type BackupManifest } from '../../../archive/manifest.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
-import { isDamage, withoutKey } from '../../repository/object-faults.ts';
+import { isDamage } from '../../repository/object-faults.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
 import { keyBelow } from './plan.ts';
 import { copySidecars, type Ends } from './sidecars.ts';
 import { endMark } from '../verify/update-mark.ts';
+import { words, ofDestination, type Words } from '../../../base/words.ts';
+import { about, problemOf } from '../../../archive/backup-names.ts';
 
 /** What a backup is copied with. */
 export interface Transfer extends Ends {
@@ -34,7 +36,7 @@ export async function copyBackup(transfer: Transfer, backup: ListedBackup): Prom
     const isLeft = to.orphans.some((orphan) => orphan.key === key);
     if (isLeft || !(await stream(transfer, backup, key))) {
       const failure = await destination.check(manifest, 'full', signal);
-      if (failure !== undefined) return conflict(destination, key, failure.message);
+      if (failure !== undefined) return conflict(destination, key, problemOf(failure, key));
     }
     // The mark of an earlier, damaged copy. This one has just been verified.
     if (to.sidecars.has(sidecarKey({ key, kind: 'damaged' }))) await endMark(destination, key, signal);
@@ -53,7 +55,7 @@ export async function copyBackup(transfer: Transfer, backup: ListedBackup): Prom
 function lostOnTheWay(destination: Repository, cause: Failure): Failure {
   return new Failure(
     'store-failed',
-    `${destination.url} lost a file while it was written: ${cause.message}`,
+    words`${destination.url} lost a file while it was written: ${cause.words}`,
     {
       hint: 'The source is not affected. Check what else deletes or moves files in the destination, and copy again.',
       cause,
@@ -62,8 +64,8 @@ function lostOnTheWay(destination: Repository, cause: Failure): Failure {
 }
 
 function unreadable(cause: unknown): Unreadable {
-  const { code, message, hint } = asFailure(cause);
-  return new Unreadable(code, message, { hint, cause });
+  const failure = asFailure(cause);
+  return new Unreadable(failure.code, failure.words, { hint: failure.hintWords, cause });
 }
 
 /** Writes the manifest. One that is in its way is a fault of the destination, and must not be blamed on the source's backup. */
@@ -72,19 +74,18 @@ async function finish(destination: Repository, manifest: BackupManifest): Promis
     await destination.writeManifest(manifest);
     return undefined;
   } catch (error) {
-    const { code, message } = asFailure(error);
-    if (code !== 'not-a-backup' && code !== 'object-exists') throw error;
-    return conflict(destination, manifest.key, message);
+    const failure = asFailure(error);
+    if (failure.code !== 'not-a-backup' && failure.code !== 'object-exists') throw error;
+    return conflict(destination, manifest.key, problemOf(failure, manifest.key));
   }
 }
 
 /** The error for an object in the destination that has the key of a backup, and other content. */
-export function conflict(destination: Repository, key: string, difference: string): Failure {
-  const detail = withoutKey(difference, key);
-  return new Failure('object-exists', `${destination.url} has another object as ${key}: ${detail}`, {
+export function conflict(destination: Repository, key: string, difference: Words): Failure {
+  return new Failure('object-exists', words`${destination.url} has another object as ${key}: ${difference}`, {
     hint:
       'Nothing is overwritten. Run backup-executor verify on both, and delete one that fails with its manifest. ' +
-      'If both pass, one was replaced, perhaps with a stolen key: keep both until you know which.',
+      'If both pass, one was replaced, perhaps with stolen bucket credentials: keep both until you know which.',
   });
 }
 
@@ -99,12 +100,11 @@ export function damagedCopy(destination: Repository, key: string, dryRun: boolea
 
 /** Followed as it is, a hint about a setting would change the source. */
 export function inDestination(error: unknown): never {
-  const { code, message, hint } = asFailure(error);
-  if (hint === undefined) throw error;
-  throw new Failure(code, message, {
-    hint: `${hint} This is about the destination's settings.`,
-    cause: error,
-  });
+  const failure = asFailure(error);
+  const { words: message, hintWords } = failure;
+  if (hintWords === undefined) throw error;
+  const hint = words`${ofDestination(hintWords)} This is about the destination's settings.`;
+  throw failure.with({ message: ofDestination(message), hint, cause: error });
 }
 
 /** The manifest as it is stored, with the fields of later versions, for its key in the destination. */
@@ -118,7 +118,7 @@ async function manifestFor(
   });
   const stored = parseJson(text) as BackupManifest | undefined;
   if (stored?.sha256 !== backup.sha256)
-    throw new Failure('not-a-backup', `${manifestKey(backup.key)}: has changed since it was listed`);
+    throw new Failure('not-a-backup', about(manifestKey(backup.key), 'has changed since it was listed'));
   return { ...stored, key, started: backup.started, finished: backup.finished, firstStored: backup.stored };
 }
 

@@ -13,6 +13,7 @@ import {
   snapshotsIn,
 } from '../../testing/backups.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../../testing/copies.ts';
+import { shortId } from '../../../archive/short-id.ts';
 
 const bytesOf = async (store: MemoryStore, key: string) => buffer((await store.read(key)).chunks);
 const latestIn = async (store: MemoryStore) =>
@@ -228,12 +229,13 @@ test.each(['', '.json'])(
 test('a copy that gets only the backups of a rebuilt cluster fails until one is accepted', async () => {
   const { from, to, keys, copy } = await stores(1);
   const cluster = { id: 'bbbbbbbb-0000-0000-0000-000000000000', name: 'rebuilt' };
-  const rebuilt = await addBackup(from, HOUR, 5, { cluster });
+  const contents = { entries: 100, mounts: 2, engines: 'kv:9 identity:3' };
+  const rebuilt = await addBackup(from, HOUR, 5, { cluster, contents });
   const manifest = await bytesOf(from, `${keys[0]}.json`);
   await from.delete(`${keys[0]}.json`);
   const done = await copy();
   expect(done.copied).toEqual([rebuilt]);
-  expect(done.skipped.get(keys[0])?.hint).toContain(`--accepted-backup to ${rebuilt}`);
+  expect(done.skipped.get(keys[0])?.hint).toContain(`accepted-backup of the OpenBaoCluster to ${rebuilt}`);
   expect((await copy({}, { accepted: rebuilt })).skipped.size).toBe(0);
   from.bucket.put(`${keys[0]}.json`, manifest);
   expect((await copy()).copied).toEqual([keys[0]]);
@@ -258,8 +260,14 @@ test('the warning about discarded data outlasts pre-restore backups, tests and a
     const found: string[] = [];
     const selector = { wanted: 'latest', withoutManifest: false, now: NOW, ignorePredecessor: true };
     for (const store of [from, to])
-      await selectBackup(repositoryIn(store), { ...selector, warn: (text) => found.push(text) }, signal);
-    return found.filter((text) => text.startsWith(`${keys[1]} may have data that was discarded`));
+      await selectBackup(
+        repositoryIn(store),
+        { ...selector, warn: (text) => found.push(String(text)) },
+        signal,
+      );
+    return found.filter((text) =>
+      text.startsWith(`backup ${shortId(keys[1])} may have data that was discarded`),
+    );
   };
   await restore(5, 0, 'http://live');
   await addBackup(from, 4 * HOUR, 201, { kind: 'pre-restore' });
@@ -286,7 +294,7 @@ test('a time between a restore and the next backup selects discarded data with a
   await copy();
   for (const store of [from, to]) {
     expect(await warningsIn(store, ago(3 * HOUR))).toEqual([
-      expect.stringContaining(`${keys[1]} may have data that was discarded`),
+      expect.stringContaining(`backup ${shortId(keys[1])} may have data that was discarded`),
     ]);
     expect(await warningsIn(store, ago(5 * HOUR))).toEqual([]);
     expect(await warningsIn(store)).toEqual([]);
@@ -325,11 +333,11 @@ async function rolledBack() {
   return { ...made, key };
 }
 
-test('a copy has the restored backup until the next one, and its warning names the key that it has there', async () => {
+test('a copy has the restored backup until the next one, and its warning names it', async () => {
   const { from, to, keys, copy } = await rolledBack();
   expect((await copy({ maxCount: 1 })).copied).toContain(keys[0]);
   expect(await copy({ maxCount: 1 })).toMatchObject({ copied: [], deleted: [] });
-  expect(await warningsIn(to)).toEqual([expect.stringContaining(`: ${keys[0]} has`)]);
+  expect(await warningsIn(to)).toEqual([expect.stringContaining(`: ${shortId(keys[0])} has`)]);
   await addBackup(from, HOUR, 201);
   expect((await copy({ maxCount: 1 })).deleted).toContain(keys[0]);
 });
@@ -357,7 +365,7 @@ test('a restore whose pre-restore backup is incomplete is pointed out until the 
   await copy();
   for (const store of [from, to])
     expect(await warningsIn(store)).toEqual([
-      `${keys[1]} may have data that was discarded: ${keys[0]} has since been restored`,
+      `backup ${shortId(keys[1])} may have data that was discarded: ${shortId(keys[0])} has since been restored`,
     ]);
   await addBackup(from, HOUR, 201);
   expect(await warningsIn(from)).toEqual([]);
@@ -371,7 +379,7 @@ test('a restore whose record cannot be read is pointed out in both stores until 
   for (const store of [from, to]) {
     expect(await warningsIn(store)).toEqual([
       expect.stringMatching(
-        `^${keys[1]} may have data that was discarded: a restore followed, and its record .* cannot be read`,
+        `^backup ${shortId(keys[1])} may have data that was discarded: a restore followed, and its record .* cannot be read`,
       ),
     ]);
   }
@@ -431,6 +439,6 @@ test.each([true, false])('a copy without limits ends a hold only if the data is 
   await addBackup(from, HOUR, 200, isBack ? {} : lost);
   expect((await copy()).deleted).toEqual([]);
   expect(await warningsIn(to)).toEqual(
-    isBack ? [] : [expect.stringContaining(`the older ${keys[0]} has 100`)],
+    isBack ? [] : [expect.stringContaining(`the older ${shortId(keys[0])} has 100`)],
   );
 });

@@ -7,9 +7,9 @@ import { isStoreFull } from '../../../stores/failures.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
 import { latestBackup } from '../../../history/latest.ts';
-import { isDamage, withoutKey } from '../../repository/object-faults.ts';
+import { isDamage } from '../../repository/object-faults.ts';
 import { judge } from '../../../history/verdict.ts';
-import { summarizePredecessors, unusablePredecessor } from '../../repository/predecessor.ts';
+import { offerToAccept, summarizePredecessors, unusablePredecessor } from '../../repository/predecessor.ts';
 import { hintForEmpty } from '../../repository/unlisted.ts';
 import { mayBeRunning, newerUnusable } from '../../repository/unusable.ts';
 import { conflict, copyBackup, damagedCopy, inDestination, type Transfer } from './copy-backup.ts';
@@ -20,13 +20,15 @@ import { copyRecords } from './records.ts';
 import { makeRoom, previewCopy, retainCopy, type Copied, type Retained } from './retention.ts';
 import { copySidecars, lacksSidecars } from './sidecars.ts';
 import { verifyMarked } from '../verify/stored.ts';
+import { words, type Words } from '../../../base/words.ts';
+import { problemOf, sentences } from '../../../archive/backup-names.ts';
 
 /** What `copy` works with. */
 export interface CopyInput
   extends Omit<Transfer, 'from' | 'to'>, Omit<CopyPlanning, 'from' | 'to' | 'prefix'> {
   /** Only plan, and write nothing. */
   readonly dryRun: boolean;
-  readonly log: (line: string) => void;
+  readonly log: (line: Words) => void;
 }
 
 /** What `copy` did. */
@@ -51,7 +53,7 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
   if (!dryRun) await requireTwoLocations(run);
   const skipped = findUnusable(run);
   const copied: string[] = [];
-  const notes: string[] = [];
+  const notes: Words[] = [];
   let outcome: Omit<Copied, 'copied'>;
   try {
     outcome = await copyWanted(run, { skipped, copied, notes });
@@ -67,8 +69,8 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
     [...skipped].sort(([a], [b]) => (a < b ? 1 : -1)),
     ([key, failure]) => (isReportedDamage(run, key, failure) ? 'reported' : 'failed'),
   );
-  for (const [key, { message }] of reported)
-    notes.push(`${key} is not copied, but later backups are: ${withoutKey(message, key)}`);
+  for (const [key, failure] of reported)
+    notes.push(words`${key} is not copied, but later backups are: ${problemOf(failure, key)}`);
   return {
     ...retained,
     copied,
@@ -94,7 +96,7 @@ type Run = CopyInput & Transfer & CopyPlanning;
 interface Done {
   readonly skipped: Map<string, Failure>;
   readonly copied: string[];
-  readonly notes: string[];
+  readonly notes: Words[];
 }
 
 /** An empty source is more likely a wrong setting than nothing to do. */
@@ -130,7 +132,9 @@ function findUnusable(run: Run): Map<string, Failure> {
   const own = new Map(to.backups.map(({ key, sha256 }) => [key, sha256]));
   const isBroken = ({ reason }: Catalogue['unusable'][number]): boolean =>
     reason === 'damaged' || reason === 'unreadable';
-  const broken = new Map(to.unusable.filter(isBroken).map(({ key, failure }) => [key, failure.message]));
+  const broken = new Map(
+    to.unusable.filter(isBroken).map(({ key, failure }) => [key, problemOf(failure, key)]),
+  );
   const marked = new Set(to.unusable.filter(({ mark }) => mark).map(({ key }) => key));
   const found = new Map<string, Failure>();
   for (const { key, failure } of [...from.unusable.filter(isBroken), ...newerIncomplete(run)])
@@ -179,15 +183,16 @@ function incompletePredecessor(run: Run): [string, Failure][] {
     .map(({ key, failure }) => [key, predecessorFailure(run, failure)]);
 }
 
-function predecessorFailure({ from, now, origin }: Run, cause: Failure): Failure {
-  const latest = latestBackup(from.backups, now, { origin })?.key ?? 'the latest backup';
+function predecessorFailure({ from, now, origin, accepted }: Run, cause: Failure): Failure {
+  const verdict = judge(from, { now, origin, accepted });
+  const hint = sentences(
+    'Keep it: the later backups may be of an empty cluster. Make it usable in the source.',
+    offerToAccept(verdict, 'its data'),
+  );
   return new Failure(
     'config',
-    `${cause.message}. It is the last backup of an earlier cluster with this name`,
-    {
-      hint: `Keep it: the later backups may be of an empty cluster. Make it usable in the source. If its data is no longer needed, set --accepted-backup to ${latest}.`,
-      cause,
-    },
+    words`${cause.words}. It is the last backup of an earlier cluster with this name`,
+    { hint, cause },
   );
 }
 

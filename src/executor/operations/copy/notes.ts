@@ -1,16 +1,23 @@
 import type { Failure } from '../../../base/failure.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { judge } from '../../../history/verdict.ts';
-import { futureBackups } from '../../repository/unusable.ts';
+import { futureBackups, mayBeRunning } from '../../repository/unusable.ts';
 import { keyBelow, type CopyPlanning } from './plan.ts';
 import type { Ends } from './sidecars.ts';
+import { words, type Words } from '../../../base/words.ts';
+import { sentences } from '../../../archive/backup-names.ts';
 
 type Run = Ends & CopyPlanning;
 type Skipped = ReadonlyMap<string, Failure>;
 
 /** What a user must know before relying on a copy, although the run itself has not failed. */
-export function notesOnCopy(run: Run, wanted: readonly ListedBackup[], skipped: Skipped): string[] {
-  return [...unwantedNote(run, wanted, skipped), ...restoreNotes(run), ...futureNote(run)];
+export function notesOnCopy(run: Run, wanted: readonly ListedBackup[], skipped: Skipped): Words[] {
+  return [
+    ...unwantedNote(run, wanted, skipped),
+    ...incompleteNote(run, skipped),
+    ...restoreNotes(run),
+    ...futureNote(run),
+  ];
 }
 
 /** A copy with `--as-of` is meant to bring backups back, but the destination's retention may not want them. */
@@ -32,6 +39,23 @@ function unwantedNote(
   ];
 }
 
+/** Older backups without their snapshot or manifest do not fail a copy. One that the destination has is not missed. */
+function incompleteNote({ from, to, prefix, now }: Run, skipped: Skipped): string[] {
+  const present = new Set([...to.backups, ...to.archived].map(({ key }) => key));
+  const left = from.unusable.filter(
+    (each) =>
+      (each.reason === 'no-snapshot' || each.reason === 'no-manifest') &&
+      !mayBeRunning(each, now) &&
+      !skipped.has(each.key) &&
+      !present.has(keyBelow(prefix, each.key)),
+  );
+  const newest = left.at(-1);
+  if (newest === undefined) return [];
+  const part = newest.reason === 'no-snapshot' ? 'snapshot' : 'manifest';
+  const others = left.length > 1 ? `, nor are ${left.length - 1} more incomplete backup(s): see list` : '';
+  return [`${newest.key} lacks its ${part} in the source, so it is not copied${others}`];
+}
+
 /** Until the next backup, only a restored one has the live data. */
 function restoreNotes({ from, to, prefix, now, origin }: Run): string[] {
   const { doubts } = judge(from, { now, origin });
@@ -45,8 +69,10 @@ function restoreNotes({ from, to, prefix, now, origin }: Run): string[] {
   });
 }
 
-function futureNote({ from, now }: Run): string[] {
+function futureNote({ from, now }: Run): Words[] {
   return futureBackups(from.backups, now)
     .slice(-1)
-    .map(({ failure }) => `${failure.message}, so latest may fail in both stores. ${failure.hint ?? ''}`);
+    .map(({ failure }) =>
+      sentences(words`${failure.words}, so latest may fail in both stores.`, failure.hintWords),
+    );
 }

@@ -4,7 +4,7 @@ import { parseObjectKey } from '../../../archive/keys.ts';
 import type { Kept, RetentionPlan } from '../../../history/retention.ts';
 import { adoptOrphans } from '../../maintenance/adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from '../../maintenance/apply-plan.ts';
-import { missingPinFailure } from '../../maintenance/missing-pins.ts';
+import { missingPinFailure, PIN_MISSING } from '../../maintenance/missing-pins.ts';
 import { planFor, previewPlan, type CheckedPlan } from '../../maintenance/plan.ts';
 import { updateIndex } from '../../maintenance/update-index.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
@@ -15,6 +15,10 @@ import { sidecarKey } from '../../repository/sidecars.ts';
 import { mayBeRunning, newerUnusable } from '../../repository/unusable.ts';
 import { inDestination, type Transfer } from './copy-backup.ts';
 import { keyBelow, pastOfBoth, type CopyPlanning } from './plan.ts';
+import { words, type Words } from '../../../base/words.ts';
+
+/** The setting for pins would be that of the source. */
+const PINS_OF_COPY = 'the retention of the copy';
 
 /** The destination of a copy after its retention. */
 export interface Retained {
@@ -23,7 +27,7 @@ export interface Retained {
   /** The backups that it has now. */
   readonly backups: readonly ListedBackup[];
   readonly deleted: readonly string[];
-  readonly notes: readonly string[];
+  readonly notes: readonly Words[];
   /** Why one of its backups is unusable, or old ones could not be deleted. */
   readonly failure?: Failure | undefined;
 }
@@ -47,7 +51,7 @@ export async function previewCopy(
   const catalogue = afterCopying(run, new Set(copied));
   const made = madeIn(run, catalogue, copied);
   const plan = await previewPlan({ ...run, repository, catalogue, ...(made && { made }) });
-  const refusal = missingPinFailure(plan);
+  const refusal = missingPinFailure(plan, PINS_OF_COPY);
   const kept = wantedKeys(run, wanted);
   const deleted = refusal ? [] : plan.delete.map(({ key }) => key).filter((key) => !kept.has(key));
   const { held, holdsAll } = plan;
@@ -91,7 +95,7 @@ function madeIn(
 async function listCompleted(
   run: Transfer & CopyPlanning,
   { copied, isUnchanged }: Copied,
-): Promise<{ readonly catalogue: Catalogue; readonly notes: readonly string[] }> {
+): Promise<{ readonly catalogue: Catalogue; readonly notes: readonly Words[] }> {
   const { destination, from, prefix, signal } = run;
   const catalogue = isUnchanged
     ? run.to
@@ -115,7 +119,7 @@ export async function retainCopy(run: Transfer & CopyPlanning, done: Copied): Pr
   const { wanted, copied } = done;
   const { catalogue, notes: aboutOrphans } = await listCompleted(run, done);
   const made = madeIn(run, catalogue, copied);
-  const checked = withoutWanted(
+  const checked = keepBackupsStillCopied(
     run,
     await planFor({ ...run, repository, catalogue, ...(made && { made }) }),
     wanted,
@@ -128,15 +132,18 @@ export async function retainCopy(run: Transfer & CopyPlanning, done: Copied): Pr
   } catch (error) {
     signal.throwIfAborted();
     const cause = asFailure(error);
-    if (isOnlyProtected(cause)) notes.push(`retention: not permitted (${cause.message})`);
-    else failure = retentionFailure(cause);
+    if (isOnlyProtected(cause)) notes.push(words`retention: not permitted (${cause.words})`);
+    else {
+      const ofPin = cause.reason === PIN_MISSING ? missingPinFailure(checked.plan, PINS_OF_COPY) : undefined;
+      failure = retentionFailure(ofPin ?? cause);
+    }
   }
   notes.push(
     ...(await updateIndex(repository, checked.catalogue, { deleted, hasAdded: !done.isUnchanged }, signal)),
   );
   const before = new Date(endOfAges(catalogue, now).getTime() - policy.abandonedAfter);
   await repository.abortStaleUploads(before, signal).catch((error: unknown) => {
-    notes.push(`abandoned uploads: ${asFailure(error).message}`);
+    notes.push(words`abandoned uploads: ${asFailure(error).words}`);
   });
   const damaged = damagedIn(checked);
   const gone = new Set([...deleted, ...damaged.map(({ key }) => key)]);
@@ -158,17 +165,16 @@ export async function retainCopy(run: Transfer & CopyPlanning, done: Copied): Pr
  * @throws {Failure} that of the full store, if there are none
  */
 export async function makeRoom(
-  run: Transfer & CopyPlanning & { readonly log: (line: string) => void },
+  run: Transfer & CopyPlanning & { readonly log: (line: Words) => void },
   done: Omit<Copied, 'isUnchanged'>,
   full: unknown,
 ): Promise<readonly string[]> {
-  const { code, message } = asFailure(full);
   const { deleted, failure } = await retainCopy(run, { ...done, isUnchanged: false });
   for (const key of deleted) run.log(`${run.destination.url} is full, so its retention has deleted ${key}`);
   if (deleted.length > 0) return deleted;
-  const why = failure === undefined ? 'has nothing to delete' : `has failed (${failure.message})`;
-  throw new Failure(code, message, {
-    hint: `The destination is full, and its retention ${why}. Enlarge it, or lower its limits and copy again.`,
+  const why = failure === undefined ? 'has nothing to delete' : words`has failed (${failure.words})`;
+  throw asFailure(full).with({
+    hint: words`The destination is full, and its retention ${why}. Enlarge it, or lower its limits and copy again.`,
     cause: full,
   });
 }
@@ -179,8 +185,7 @@ function sourceSidecars({ from, prefix }: Pick<CopyPlanning, 'from' | 'prefix'>)
 }
 
 function retentionFailure(cause: Failure): Failure {
-  const hint = cause.hint?.replace('spec.backup.retention.pinned', 'the retention of the copy');
-  return new Failure('retention-failed', `retention: ${cause.message}`, { hint, cause });
+  return cause.with({ code: 'retention-failed', message: words`retention: ${cause.words}`, cause });
 }
 
 /** The backups that have failed a check of this run. A lifecycle rule may archive any of them. */
@@ -205,8 +210,8 @@ function unusableFailure(run: Transfer & CopyPlanning, catalogue: Catalogue): Fa
     (each) => !['archived', 'future'].includes(each.reason) && !mayBeRunning(each, now),
   );
   if (found === undefined) return undefined;
-  const { code, message } = found.failure;
-  return new Failure(code, `the newest backup in ${destination.url} cannot be used: ${message}`, {
+  return found.failure.with({
+    message: words`the newest backup in ${destination.url} cannot be used: ${found.failure.words}`,
     hint: 'Make a new backup, and copy again.',
     cause: found.failure,
   });
@@ -218,7 +223,7 @@ function wantedKeys({ prefix }: CopyPlanning, wanted: readonly ListedBackup[]): 
 }
 
 /** A plan that removes none of the {@link wantedKeys}, nor a marker that the next run would bring back. */
-function withoutWanted(
+function keepBackupsStillCopied(
   run: CopyPlanning,
   checked: CheckedPlan,
   wanted: readonly ListedBackup[],

@@ -5,6 +5,7 @@ import { planFor, type Planning } from '../../maintenance/plan.ts';
 import { recordPrune, sweepLeftovers } from '../../maintenance/prune-traces.ts';
 import { updateIndex } from '../../maintenance/update-index.ts';
 import { endOfAges } from '../../repository/catalogue.ts';
+import { words, type Words } from '../../../base/words.ts';
 
 /** What `prune` works with. */
 export interface PruneInput extends Omit<Planning, 'catalogue' | 'made'> {
@@ -14,7 +15,7 @@ export interface PruneInput extends Omit<Planning, 'catalogue' | 'made'> {
 
 /** A plan whose `delete` has what was deleted, or in a dry run what would be. */
 export interface PruneResult extends RetentionPlan {
-  readonly notes: readonly string[];
+  readonly notes: readonly Words[];
 }
 
 /**
@@ -34,7 +35,7 @@ export async function prune(input: PruneInput): Promise<PruneResult> {
   } catch (error) {
     const failure = asFailure(error);
     if (!isOnlyProtected(failure)) throw error;
-    notes.push(`retention: not permitted (${failure.message})`);
+    notes.push(words`retention: not permitted (${failure.words})`);
   }
   notes.push(
     ...(await updateIndex(repository, catalogue, { deleted: [...deleted], hasAdded: false }, signal)),

@@ -6,9 +6,10 @@ import { isOrdinary, type ListedBackup } from '../../../history/backup.ts';
 import { isAfter, type History } from '../../../history/history.ts';
 import { judge } from '../../../history/verdict.ts';
 import { wasTest } from '../../../history/earlier-releases.ts';
-import { withoutKey } from '../../repository/object-faults.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { backupsToTry, LATEST, type BackupSelector, type Candidate } from '../../repository/select.ts';
+import { words } from '../../../base/words.ts';
+import { problemOf } from '../../../archive/backup-names.ts';
 
 /** The selected backup, all before it if that is the latest, and then `fallback` or else those that retention keeps for their data. */
 export async function* backupsToSearch(
@@ -50,7 +51,7 @@ function warnOfOlderUnusable(
   const newest = older.at(-1);
   if (newest === undefined) return;
   const others = older.length > 1 ? `, as are ${older.length - 1} before it` : '';
-  warn?.(`the older ${newest.key} is skipped${others}: ${withoutKey(newest.failure.message, newest.key)}`);
+  warn?.(words`the older ${newest.key} is skipped${others}: ${problemOf(newest.failure, newest.key)}`);
 }
 
 function keptForData(

@@ -7,6 +7,8 @@ import { isDamage } from '../../repository/object-faults.ts';
 import { listsEngine } from './history.ts';
 import { unlessInterrupted } from './older.ts';
 import type { BackupSearch, SearchInput } from './search.ts';
+import { warning } from '../../../base/words.ts';
+import { nameOf } from '../../../archive/backup-names.ts';
 
 type Secret = SecretInBackup['secret'];
 
@@ -42,13 +44,13 @@ export async function findVersion(
   while (rest.length > 0) {
     const at = Math.floor((rest.length - 1) / 2);
     const manifest = rest[at] as BackupFacts;
-    log(`looking for version ${wanted} in ${manifest.key}`);
+    log(`looking for version ${wanted} in ${nameOf(manifest.key)}`);
     const opened = await withSandbox(manifest, async (sandbox) => ({
       found: await findSecret(sandbox, secret.path),
       clusterId: sandbox.clusterId,
     })).catch((error: unknown) => {
       if (!isDamage(error)) throw error;
-      log(`warning: ${manifest.key} is damaged, and is skipped`);
+      log(warning(`${manifest.key} is damaged, and is skipped`));
     });
     if (opened === undefined || !('secret' in opened.found) || !isSameSecret(opened.found.secret, secret))
       rest = rest.toSpliced(at, 1);
@@ -77,7 +79,7 @@ export async function findEarlier(
   const [lastLoss] = search.history.beforeLosses(before, { created: [], deleted: [], destroyed: [] });
   let unread = before.length;
   for (const backup of new Set([before[0], lastLoss].filter((each) => each !== undefined))) {
-    log(`checking whether the older ${backup.key} has an earlier secret at this path`);
+    log(`checking whether the older backup ${nameOf(backup.key)} has an earlier secret at this path`);
     const found = await withSandbox(backup, (sandbox) => findSecret(sandbox, secret.path)).catch(
       unlessInterrupted,
     );

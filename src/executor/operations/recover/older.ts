@@ -11,6 +11,7 @@ import {
 } from '../../inspect/read-folder.ts';
 import { listsEngine } from './history.ts';
 import type { SearchInput } from './search.ts';
+import { nameOf } from '../../../archive/backup-names.ts';
 
 /** Older backups that are opened to see whether they have more of a folder. */
 const OLDER_TRIES = 3;
@@ -43,7 +44,7 @@ export async function findMore(
     beforeLosses([...pasts.values()].reduce(withChanges, changes)).filter((each) => !opened.has(each));
   for (let [next] = suspects(); next !== undefined && opened.size < OLDER_TRIES; [next] = suspects()) {
     opened.add(next);
-    log(`checking whether the older ${next.key} has more`);
+    log(`checking whether the older backup ${nameOf(next.key)} has more`);
     const found = await withSandbox(next, (sandbox) => readFolder(sandbox, path)).catch(unlessInterrupted);
     if (found === undefined || 'closed' in found) {
       failed.unshift(next);

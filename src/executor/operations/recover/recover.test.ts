@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { refused } from '../../../openbao/refusal.ts';
 import { describeCompared } from '../../../recovery/describe-compared.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { BackupManifest } from '../../../archive/manifest.ts';
@@ -10,6 +11,7 @@ import type { UnsealedSandbox } from '../../inspect/kv-reader.ts';
 import { searchSecret } from './recover.ts';
 import { backupsToSearch, findPreRestore } from './backups.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
+import type { Words } from '../../../base/words.ts';
 
 type Responses = Readonly<Record<string, unknown>>;
 
@@ -204,7 +206,7 @@ function recoverFrom(contents: (Responses | 'cut')[], path: string, fallback?: n
       {
         backups: backupsToSearch(repositoryIn(store), selector, fallbackKey, new AbortController().signal),
         withSandbox: ({ key }, read) => read(sandboxWith(contents[keys.indexOf(key)] as Responses)),
-        log: (line) => log.push(line),
+        log: (line) => log.push(String(line)),
       },
       path,
     ),
@@ -280,7 +282,7 @@ test('an unusable backup is named that is older than all usable ones', async () 
       wanted,
       now: NOW,
       withoutManifest: false,
-      warn: (line: string) => warnings.push(line),
+      warn: (line: Words) => warnings.push(String(line)),
     };
     await Array.fromAsync(
       backupsToSearch(repositoryIn(store), selector, undefined, new AbortController().signal),
@@ -325,7 +327,13 @@ test('entries that OpenBao does not return are named without their values, and t
     ...RESPONSES,
     'LIST old/': { data: { keys: ['/', 'thing', 'z'] } },
     'LIST old//': new Failure('no-leader', 'redirects'),
-    'GET old/thing': new Failure('server-failed', 'sandbox: GET old/thing: 400 planted'),
+    'GET old/thing': refused({
+      server: 'sandbox',
+      method: 'GET',
+      path: 'old/thing',
+      status: 400,
+      body: '{"errors":["planted"]}',
+    }),
   });
   const compared = compareContents(await contentsOf(sandboxWith(RESPONSES)), await contentsOf(odd));
   expect(compared.unreadable).toEqual(['old//', 'old/thing']);

@@ -8,6 +8,8 @@ import { readFolder, type FolderInBackup, type FolderPast } from '../../inspect/
 import { findEarlier, findVersion } from './earlier.ts';
 import { findMore, hadOtherPath } from './older.ts';
 import { BackupSearch, type Hit, type SearchInput } from './search.ts';
+import { words } from '../../../base/words.ts';
+import { about, problemOf } from '../../../archive/backup-names.ts';
 
 /** Backups that a failure names one by one. */
 const NAMED_BACKUPS = 3;
@@ -177,8 +179,8 @@ async function missOf(search: BackupSearch<object>, input: SearchInput, path: st
   const damaged = search.damaged();
   const [first] = damaged;
   if (first !== undefined && search.misses.size === 0) {
-    const [key, { code, message }] = first;
-    throw new Failure(code, `${key}: is damaged: ${message}`, {
+    const [key, failure] = first;
+    throw new Failure(failure.code, about(key, words`is damaged: ${problemOf(failure, key)}`), {
       hint: 'Name an older backup with --backup or --before.',
     });
   }

@@ -3,10 +3,12 @@ import { asFailure, type Failure } from '../../../base/failure.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
 import type { UnsealedSandbox } from '../../inspect/kv-reader.ts';
 import type { Absence, DeletedVersions } from '../../inspect/locate.ts';
-import { isDamage, withoutKey } from '../../repository/object-faults.ts';
-import { withKey, type SandboxCandidate, type WithSandbox } from '../open-backup.ts';
+import { isDamage } from '../../repository/object-faults.ts';
+import type { SandboxCandidate, WithSandbox } from '../open-backup.ts';
 import type { Rollback } from './discarded.ts';
 import { PathHistory } from './history.ts';
+import { words, warning, type Words } from '../../../base/words.ts';
+import { problemOf, withKey, nameOf } from '../../../archive/backup-names.ts';
 
 /** What a search in backups works with. */
 export interface SearchInput {
@@ -19,7 +21,7 @@ export interface SearchInput {
   readonly findRolledBack?: (backup: BackupFacts) => Promise<Rollback | undefined>;
   /** Whether the user has named the only backup. */
   readonly isNamed?: boolean;
-  readonly log: (line: string) => void;
+  readonly log: (line: Words) => void;
 }
 
 /** The backup at which a search has ended. A sealed or locked namespace ends it too, since older backups could have outdated values. */
@@ -147,7 +149,7 @@ export class BackupSearch<T extends object> {
     const isWrongPath = this.misses.values().some(({ failure }) => failure !== undefined);
     if (rest.length === 0 || isWrongPath) return undefined;
     this.#input.log(
-      `warning: not found so far: check the path. The other ${rest.length} backups are unlikely to have it`,
+      warning(`not found so far: check the path. The other ${rest.length} backups are unlikely to have it`),
     );
     for (const backup of rest) {
       const outcome = await this.#open(backup);
@@ -161,7 +163,9 @@ export class BackupSearch<T extends object> {
     if (this.#damaged.has(manifest)) return 'damaged';
     const total = this.#candidates.length;
     const number = this.#candidates.findIndex((each) => each.manifest === manifest) + 1;
-    this.#input.log(`looking into ${manifest.key}${total === 1 ? '' : ` (backup ${number} of ${total})`}`);
+    this.#input.log(
+      `looking into ${nameOf(manifest.key)}${total === 1 ? '' : ` (backup ${number} of ${total})`}`,
+    );
     try {
       const { found, clusterId } = await this.#input.withSandbox(manifest, async (sandbox) => ({
         found: await this.#look(sandbox),
@@ -181,7 +185,7 @@ export class BackupSearch<T extends object> {
     }
   }
 
-  #warn(key: string, { message }: Failure): void {
-    this.#input.log(`warning: ${key} is skipped: ${withoutKey(message, key)}`);
+  #warn(key: string, failure: Failure): void {
+    this.#input.log(warning(words`${key} is skipped: ${problemOf(failure, key)}`));
   }
 }

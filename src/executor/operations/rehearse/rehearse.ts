@@ -1,21 +1,23 @@
 import { programName } from '../../../api/product.ts';
-import type { ReportedRehearsal } from '../../../api/report.ts';
-import { asFailure, Failure, sentence, withoutStop } from '../../../base/failure.ts';
+import { asFailure, Failure } from '../../../base/failure.ts';
 import type { Sandbox } from '../../../sandbox/sandbox.ts';
 import { requireFacts, type BackupFacts } from '../../../archive/facts.ts';
 import { requireChecksumKey } from '../../inspect/checksum-key.ts';
-import { examineSandbox } from '../../inspect/examine-sandbox.ts';
+import { examineSandbox, type Rehearsal } from '../../inspect/examine-sandbox.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 import {
   disabledSealAdvice,
   openWithEitherSeal,
   warnOfForm,
-  withKey,
   type SandboxCandidate,
   type SandboxSettings,
   type SettingsFor,
 } from '../open-backup.ts';
+import { words, type Words } from '../../../base/words.ts';
+import { withKey, nameOf, sentences, nameToRestore } from '../../../archive/backup-names.ts';
+
+export type { Rehearsal };
 
 /** What a rehearsal works with. */
 export interface RehearsalInput {
@@ -28,14 +30,14 @@ export interface RehearsalInput {
   /** The user's namespace, in which `secret` is looked for too. */
   readonly namespace: string;
   readonly now: () => Date;
-  readonly log: (line: string) => void;
+  readonly log: (line: Words) => void;
   readonly progress: (bytes: number, total?: number) => void;
   readonly signal: AbortSignal;
 }
 
 /** How a rehearsal ended. */
 export interface RehearsalResult {
-  readonly rehearsal: ReportedRehearsal;
+  readonly rehearsal: Rehearsal;
   /** Why the newest backup cannot be restored. */
   readonly failure?: Failure | undefined;
 }
@@ -50,12 +52,12 @@ export async function rehearse(input: RehearsalInput): Promise<RehearsalResult> 
   let tries = 0;
   for await (const { manifest, skipped } of input.backups) {
     damaged.push(...skipped);
-    for (const { failure } of skipped) input.log(sentence(failure));
+    for (const { failure } of skipped) input.log(describeFailure(failure));
     last = await tryBackup(input, manifest);
     const { failure } = last;
     if (failure === undefined || !isDamage(failure)) break;
     damaged.push({ key: manifest.key, failure });
-    input.log(sentence(failure));
+    input.log(describeFailure(failure));
     tries += 1;
     if (tries === TRIES) break;
   }
@@ -69,27 +71,33 @@ export async function rehearse(input: RehearsalInput): Promise<RehearsalResult> 
   };
 }
 
+function describeFailure(failure: Failure): Words {
+  const what = words`${failure.words} (${failure.code})`;
+  return failure.hintWords === undefined ? what : words`${what}. ${failure.hintWords}`;
+}
+
 /** Adds the older backup that passed to the failure of the newest. */
-function withFallback(failure: Failure, { key, level }: ReportedRehearsal): Failure {
-  const message = `${withoutStop(failure.message)}; the older backup ${key} reached level ${level}`;
-  return new Failure(failure.code, message, {
+function withFallback(failure: Failure, { key, level }: Rehearsal): Failure {
+  const older = nameToRestore(key);
+  return failure.with({
+    message: words`${failure.words}; the older backup ${older} reached level ${level}`,
     cause: failure,
-    hint: `Make a new backup. Until then, restore the older one by its key. ${failure.hint ?? ''}`.trim(),
+    hint: sentences(words`Make a new backup. Until then, restore ${older}.`, failure.hintWords),
   });
 }
 
-type Level = ReportedRehearsal['level'];
+type Level = Rehearsal['level'];
 
 async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<RehearsalResult> {
   const { reader, secret, namespace, log, progress, signal } = input;
   const { key } = manifest;
   let level: Level = 0;
   let seconds = 0;
-  let found: Partial<ReportedRehearsal> = {};
+  let found: Partial<Rehearsal> = {};
   let failure: Failure | undefined;
   let sandbox: Sandbox | undefined;
   try {
-    log(`restoring ${key} into a sandbox without a network`);
+    log(`restoring ${nameOf(key)} into a sandbox without a network`);
     const settings = await input.settingsFor(manifest, reader);
     const began = performance.now();
     const { used, ...opened } = await openWithEitherSeal(settings, {
@@ -120,12 +128,12 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
   }
   const made = manifest.started.toISOString();
   const finished = input.now().toISOString();
-  const why = failure === undefined ? {} : { why: failure.message };
+  const why = failure === undefined ? {} : { why: failure.words };
   return { rehearsal: { key, made, finished, level, seconds, ...why, ...found }, failure };
 }
 
 /** A sandbox opens a backup with a disabled seal. The servers that have this configuration refuse it. */
-function withMigration(found: Partial<ReportedRehearsal>, used: SandboxSettings): Partial<ReportedRehearsal> {
+function withMigration(found: Partial<Rehearsal>, used: SandboxSettings): Partial<Rehearsal> {
   const advice = disabledSealAdvice(used);
   if (advice === undefined) return found;
   const gap = `the servers' ${used.seal?.replacedBy ?? ''} seal: ${advice}`;

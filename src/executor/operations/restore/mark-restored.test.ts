@@ -9,6 +9,7 @@ import { addBackup, ago, NOW, repositoryIn, snapshotsIn } from '../../testing/ba
 import { HOUR, signal, stores, warningsIn, writes } from '../../testing/copies.ts';
 import { markRestored } from './mark-restored.ts';
 import { prune } from '../prune/prune.ts';
+import { shortId } from '../../../archive/short-id.ts';
 
 const policy = { maxCount: 1, abandonedAfter: 24 * HOUR };
 
@@ -64,7 +65,9 @@ test('latest warns of a marked backup, unless it is the latest itself or a backu
   expect(await warningsIn(from)).toEqual([]);
 
   mark(from, keys[0], 4 * HOUR);
-  expect(await warningsIn(from)).toEqual([expect.stringContaining(`${keys[0]} has since been restored`)]);
+  expect(await warningsIn(from)).toEqual([
+    expect.stringContaining(`${shortId(keys[0])} has since been restored`),
+  ]);
   const selector = { wanted: 'latest', withoutManifest: false, now: NOW };
   const { doubts } = await selectBackup(repositoryIn(from), selector, signal);
   expect(doubts).toMatchObject([{ reason: 'Restored', alternative: keys[0] }]);
@@ -89,7 +92,7 @@ test.each<[string, object, number]>([
   from.bucket.put(`${keys[2]}.replaced`, Buffer.from(JSON.stringify(record)), ago(age));
   mark(from, keys[2], age);
   mark(from, keys[0], 4 * HOUR);
-  const warning = expect.stringContaining(`${keys[0]} has since been restored`);
+  const warning = expect.stringContaining(`${shortId(keys[0])} has since been restored`);
   expect(await warningsIn(from)).toEqual([warning]);
 });
 
@@ -99,7 +102,9 @@ test('a copy gets a marked backup with its mark, and writes that once', async ()
   mark(from, keys[0], 4 * HOUR);
   await copy({ maxCount: 1 });
   expect(await leftByPrune(to)).toEqual([keys[0], keys[2]]);
-  expect(await warningsIn(to)).toEqual([expect.stringContaining(`${keys[0]} has since been restored`)]);
+  expect(await warningsIn(to)).toEqual([
+    expect.stringContaining(`${shortId(keys[0])} has since been restored`),
+  ]);
   writes(to);
   await copy({ maxCount: 1 });
   expect(writes(to)).toEqual([]);

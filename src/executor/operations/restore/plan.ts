@@ -5,6 +5,8 @@ import type { BackupFacts } from '../../../archive/facts.ts';
 import { isOfOperator } from '../../../history/retention-servers.ts';
 import { isFromElsewhere } from '../../../history/addresses.ts';
 import type { SelectedBackup } from '../../repository/select.ts';
+import { words, flag, type Words } from '../../../base/words.ts';
+import { nameOf } from '../../../archive/backup-names.ts';
 
 /** The active server of the cluster whose data is replaced. */
 export interface RestoreTarget {
@@ -56,12 +58,12 @@ export function describePlan(
 export function cloneWarning(
   { target, backup }: RestorePlan,
   addresses: readonly string[],
-): string | undefined {
+): Words | undefined {
   const { key, manifest } = backup;
   if (manifest === undefined || isOfOperator(manifest) || manifest.cluster.id !== target.clusterId)
     return undefined;
   if (!isFromElsewhere(manifest, addresses)) return undefined;
-  return `${key} was read from ${manifest.source?.address ?? ''}, which --address does not name. If that is a clone of this cluster, more is lost than its age suggests`;
+  return words`backup ${nameOf(key)} was read from ${manifest.source?.address ?? ''}, which ${flag('address')} does not name. If that is a clone of this cluster, more is lost than its age suggests`;
 }
 
 function lossOf({ clusterId }: RestoreTarget, { manifest }: SelectedBackup): string {

@@ -20,6 +20,8 @@ import { verifiedBytes } from '../../../archive/verified-bytes.ts';
 import type { SelectedBackup } from '../../repository/select.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 import type { RestorePlan, RestoreTarget } from './plan.ts';
+import { words, flag, byPlace, warning, type Words } from '../../../base/words.ts';
+import { about } from '../../../archive/backup-names.ts';
 
 /** What a restore works with. */
 export interface RestoreInput {
@@ -36,7 +38,7 @@ export interface RestoreInput {
   /** Milliseconds to wait for the cluster to come back. */
   readonly timeout: number;
   /** Called with a line for people at every step. */
-  readonly log: (line: string) => void;
+  readonly log: (line: Words) => void;
   readonly progress: (bytes: number, total?: number) => void;
   /** Called as soon as the server has accepted the snapshot. It has to call `wait`, which waits for the cluster. */
   readonly onAccepted?: (wait: () => Promise<RestoredCluster>) => Promise<RestoredCluster>;
@@ -71,7 +73,7 @@ export async function requirePermission(input: RestoreInput): Promise<void> {
     const session = await login(leader, input.credentials(), input.signal);
     const isChecked = await checkRestorePolicy(leader, session.token, input).finally(() => session.end());
     if (!isChecked)
-      input.log('warning: the login may not read its own capabilities, so its policy was not checked');
+      input.log(warning('the login may not read its own capabilities, so its policy was not checked'));
   } finally {
     leader.close();
   }
@@ -92,7 +94,7 @@ export function restoreBackup(input: RestoreInput, plan: RestorePlan): Promise<R
     // The server's data is unchanged, so sending it again is safe.
     shouldRetry: (error) => {
       const isDropped = error instanceof Failure && error.code === 'restore-dropped';
-      if (isDropped) log(`${error.message}; sending it once more`);
+      if (isDropped) log(words`${error.words}; sending it once more`);
       return isDropped;
     },
     signal,
@@ -126,7 +128,7 @@ async function replaceData(input: RestoreInput, plan: RestorePlan): Promise<Rest
     const { kinds, lines } = plan.steps;
     const steps =
       lines.length === 0 ? undefined : { text: listSteps(lines), needsRestart: kinds.includes('Restart') };
-    if (steps !== undefined) log(`warning: ${steps.text}`);
+    if (steps !== undefined) log(warning(steps.text));
     log('waiting for every server to be unsealed and to have the data');
     return waitUntilRestored(input.cluster, posted, { timeout: input.timeout, progress: log, steps, signal });
   };
@@ -145,7 +147,9 @@ function requireSameCluster(planned: RestoreTarget, found: RestoreTarget): void 
   throw new Failure(
     'restore-refused',
     `${found.address}: belongs to cluster ${found.clusterId ?? ''}, but the restore began with ${planned.clusterId ?? ''}`,
-    { hint: 'Nothing was sent. Check --address, and whether another restore ran meanwhile.' },
+    {
+      hint: words`Nothing was sent. Check ${byPlace({ kubernetes: 'the addresses', machine: flag('address') })}, and whether another restore ran meanwhile.`,
+    },
   );
 }
 
@@ -160,7 +164,7 @@ async function findTarget(
     const fit = fitOf(input.side, servers, { isForced: input.force });
     if (!fit.fits) {
       const { message, hint } = describeMisfit(fit.reason, subject);
-      throw new Failure('restore-refused', `${input.backup.key}: ${message}`, { hint });
+      throw new Failure('restore-refused', about(input.backup.key, message), { hint });
     }
     const target = { address: leader.address, version: servers.version ?? '', clusterId: servers.clusterId };
     return { leader, target, steps: { kinds: fit.steps, lines: describeSteps(fit.steps, subject) } };
@@ -192,8 +196,10 @@ async function warnOfTimeout(
   const limit = known ?? DEFAULT_READ_TIMEOUT;
   if (upload.readingTook < limit * 0.8) return;
   input.log(
-    `warning: reading ${formatBytes(upload.bytes)} from the store took ${formatDuration(upload.readingTook)}, and ` +
-      `OpenBao limits an upload to ${formatDuration(limit)}${known === undefined ? ' unless configured otherwise' : ''}. ` +
-      'If it fails with a timeout, raise http_read_timeout of the listener, or copy the backup closer first.',
+    warning(
+      `reading ${formatBytes(upload.bytes)} from the store took ${formatDuration(upload.readingTook)}, and ` +
+        `OpenBao limits an upload to ${formatDuration(limit)}${known === undefined ? ' unless configured otherwise' : ''}. ` +
+        'If it fails with a timeout, raise http_read_timeout of the listener, or copy the backup closer first.',
+    ),
   );
 }

@@ -1,4 +1,4 @@
-import { asFailure, messageOf } from '../../../base/failure.ts';
+import { asFailure } from '../../../base/failure.ts';
 import { mayBeApplied } from '../../../openbao/restore.ts';
 import type { RestoredCluster } from '../../../openbao/wait-until-restored.ts';
 import type { Repository } from '../../repository/repository.ts';
@@ -7,6 +7,7 @@ import type { RestorePlan } from './plan.ts';
 import { startRecord, type Recording } from './records.ts';
 import { restoreBackup, type RestoreInput } from './restore.ts';
 import { withPossibleUndo, withUndo } from './undo-hint.ts';
+import { words, warning, type Words } from '../../../base/words.ts';
 
 /** Milliseconds for each record. A signal does not stop it. */
 const RECORD_TIMEOUT = 20_000;
@@ -77,7 +78,7 @@ async function begin(
 ): Promise<Recording | undefined> {
   const { repository, origin, accepted, takesOver, now } = tracking;
   const started = { restored: plan.backup.key, sha256: plan.archive.sha256, time: now(), origin, takesOver };
-  let cause = '';
+  let cause: Words = '';
   try {
     const recording =
       repository &&
@@ -86,11 +87,11 @@ async function begin(
         accepted,
       }));
     if (recording?.isInCopy === true)
-      log(`warning: this store is a copy, and the first store has no record of this restore. ${BACK_UP_NOW}`);
+      log(warning(`this store is a copy, and the first store has no record of this restore. ${BACK_UP_NOW}`));
     if (recording !== undefined) return recording;
   } catch (error) {
-    cause = ` (${messageOf(error)})`;
+    cause = words` (${asFailure(error).words})`;
   }
-  log(`warning: the cluster's store has no record of this restore${cause}. ${BACK_UP_NOW}`);
+  log(warning(words`the cluster's store has no record of this restore${cause}. ${BACK_UP_NOW}`));
   return undefined;
 }

@@ -1,15 +1,17 @@
 import { expect, test } from '@jest/globals';
 import { Failure } from '../../../base/failure.ts';
+import { STILL_SEALED } from '../../../openbao/wait-until-restored.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
 import { startRecord } from './records.ts';
 import { withUndo } from './undo-hint.ts';
 
 const { signal } = new AbortController();
 const PLAN = { backup: { key: 'a/b/restored.snap' }, steps: { kinds: [], lines: [] } };
-const unsettled = (state: string): Failure => new Failure('restore-unsettled', `https://a: ${state}`);
+const unsettled = (state: string, reason?: string): Failure =>
+  new Failure('restore-unsettled', `https://a: ${state}`, { reason });
 
 test('the undo says what to do if servers stay sealed', () => {
-  expect(withUndo(unsettled('is sealed'), 'undo', {}, PLAN).hint).toMatch(
+  expect(withUndo(unsettled('is sealed', STILL_SEALED), 'undo', {}, PLAN).hint).toMatch(
     /To undo: undo\n.*initialize empty servers/,
   );
   expect(withUndo(unsettled('is a standby'), 'undo', {}, PLAN).hint).toMatch(/To undo: undo$/);

@@ -1,7 +1,9 @@
-import { Failure } from '../../../base/failure.ts';
+import type { Failure } from '../../../base/failure.ts';
+import { STILL_SEALED } from '../../../openbao/wait-until-restored.ts';
 import { backupName } from '../../../history/acceptance.ts';
 import type { RestorePlan } from './plan.ts';
 import type { LastBackup } from './records.ts';
+import { joinWords } from '../../../base/words.ts';
 
 type Restored = Pick<RestorePlan, 'backup' | 'steps'>;
 
@@ -21,7 +23,8 @@ export function withUndo(
   const replaced = `OpenBao has accepted the snapshot, so its data is replaced. ${howToUndo(command, last, backup.key)}`;
   // Sealed servers are expected then, and the steps say how they are unsealed.
   if (steps.kinds.length > 0) return withHint(failure, replaced, '\n');
-  return withHint(failure, /\bsealed\b/.test(failure.message) ? `${replaced}\n${IF_SEALED}` : replaced);
+  const isSealed = failure.reason === STILL_SEALED || failure.code === 'server-sealed';
+  return withHint(failure, isSealed ? `${replaced}\n${IF_SEALED}` : replaced);
 }
 
 /** Adds how to undo a restore that OpenBao may have accepted. */
@@ -44,6 +47,6 @@ function howToUndo(command: string | undefined, { key, isStale }: LastBackup, re
 }
 
 function withHint(failure: Failure, more: string, separator = ' '): Failure {
-  const hint = failure.hint === undefined ? more : `${failure.hint}${separator}${more}`;
-  return new Failure(failure.code, failure.message, { hint, cause: failure });
+  const hint = failure.hintWords === undefined ? more : joinWords([failure.hintWords, more], separator);
+  return failure.with({ hint, cause: failure });
 }

@@ -6,6 +6,7 @@ import type { Repository } from '../../repository/repository.ts';
 import { hintForEmpty } from '../../repository/unlisted.ts';
 import { mayBeRunning } from '../../repository/unusable.ts';
 import { isFailed, verdictByKey, type Reading, type Verdict } from './stored.ts';
+import { warning } from '../../../base/words.ts';
 
 /** What `verify --all` has found. */
 export interface Verdicts {
@@ -32,7 +33,7 @@ export async function verifyAll(repository: Repository, now: Date, reading: Read
     verdicts.push(await verdictByKey(repository, key, reading));
   }
   for (const each of unusable.filter(({ backup }) => backup === undefined)) {
-    if (mayBeRunning(each, now)) log(`warning: ${each.key} has no manifest yet, and is not verified`);
+    if (mayBeRunning(each, now)) log(warning(`${each.key} has no manifest yet, and is not verified`));
     else verdicts.push(await verdictWithoutReading(repository, each, signal));
   }
   verdicts.sort(byKey);
@@ -59,7 +60,7 @@ function failureOf(
   if (failed.length === 0) {
     if (verdicts.some(({ result }) => result === 'verified')) return undefined;
     return new Failure('object-missing', `no backup could be verified below ${prefix} in ${url}`, {
-      hint: verdicts[0]?.failure?.hint ?? hintForEmpty({ hider }),
+      hint: verdicts[0]?.failure?.hintWords ?? hintForEmpty({ hider }),
     });
   }
   return errorFor(failed, verdicts.length);

@@ -13,6 +13,7 @@ import { backup, emptyStore, NOW, repositoryIn } from '../../testing/backups.ts'
 import { verifyAll } from './all.ts';
 import { nextInTurn, verifyOlder } from './older.ts';
 import { verdictByKey } from './stored.ts';
+import type { Words } from '../../../base/words.ts';
 
 const HOUR = 3_600_000;
 const { signal } = new AbortController();
@@ -25,7 +26,7 @@ class Bucket {
   readonly store = emptyStore();
   readonly backups: BackupManifest[] = [];
   readonly lines: string[] = [];
-  readonly reading = { log: (line: string) => void this.lines.push(line), signal };
+  readonly reading = { log: (line: Words) => void this.lines.push(String(line)), signal };
 
   static async with(count: number): Promise<Bucket> {
     const bucket = new Bucket();

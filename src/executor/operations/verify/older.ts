@@ -5,6 +5,8 @@ import type { ListedBackup } from '../../../history/backup.ts';
 import type { Unusable } from '../../repository/catalogue.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { isFailed, markDamaged, verdictByKey, verifyMarked, type Reading, type Verdict } from './stored.ts';
+import { words, warning } from '../../../base/words.ts';
+import { nameOf } from '../../../archive/backup-names.ts';
 
 /** Whose turn it is. */
 export interface Turn {
@@ -57,14 +59,14 @@ export async function verifyOlder(
     const { backups, unusable } = await repository.list(reading.signal);
     const next = nextInTurn(backups, turn);
     if (next !== undefined) {
-      reading.log(`verifying the older backup ${next.key}`);
+      reading.log(`verifying the older backup ${nameOf(next.key)}`);
       found = resultOf(await verdictByKey(repository, next.key, reading));
     }
     const repaired = await verifyMarked(repository, dueMarked(unusable), reading);
     return repaired.length === 0 ? found : { ...found, repaired };
   } catch (error) {
     reading.signal.throwIfAborted();
-    reading.log(`warning: older backups were not verified: ${asFailure(error).message}`);
+    reading.log(warning(words`older backups were not verified: ${asFailure(error).words}`));
     return found;
   }
 }
@@ -79,7 +81,7 @@ function dueMarked(unusable: readonly Unusable[]): Unusable[] {
 function resultOf(verdict: Verdict): OlderBackups {
   const { key, result, failure } = verdict;
   if (failure === undefined || !isFailed(verdict)) return { older: { key, result } };
-  const message = `the latest backup passed, but an older one cannot be restored: ${failure.message}`;
+  const message = words`the latest backup passed, but an older one cannot be restored: ${failure.words}`;
   const hint =
     'Run backup-executor verify --all, and replace what fails with good copies if you have any. The next rehearsal verifies those.';
   return { older: { key, result }, failure: new Failure(failure.code, message, { hint, cause: failure }) };

@@ -2,13 +2,14 @@ import { asFailure, type Failure, type FailureCode } from '../../../base/failure
 import type { VerifiedArchive } from '../../../archive/archive.ts';
 import { requireDescribed, type BackupManifest } from '../../../archive/manifest.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { withKey } from '../open-backup.ts';
 import { endMark, startMark } from './update-mark.ts';
+import { words, warning, type Words } from '../../../base/words.ts';
+import { withKey } from '../../../archive/backup-names.ts';
 
 /** How a snapshot is read. */
 export interface Reading {
   readonly progress?: (bytes: number, total?: number) => void;
-  readonly log: (line: string) => void;
+  readonly log: (line: Words) => void;
   readonly signal: AbortSignal;
 }
 
@@ -16,7 +17,7 @@ export interface Reading {
 export interface Verdict {
   readonly key: string;
   readonly result: 'verified' | 'damaged' | 'unreadable' | 'archived' | 'gone';
-  /** Why it is not verified. Its message names the key. */
+  /** Why it is not verified. Its message names the backup. */
   readonly failure?: Failure;
 }
 
@@ -116,11 +117,11 @@ export async function markDamaged(
   try {
     const fault = await readWhole(repository, manifest, reading).then(() => undefined, asFailure);
     if (fault === undefined)
-      log(`warning: ${key} passed when it was read again, so it is not marked as damaged`);
+      log(warning(`${key} passed when it was read again, so it is not marked as damaged`));
     else if (isBadContent(fault)) await startMark(repository, { key, reason: fault.message }, signal);
   } catch (error) {
     signal.throwIfAborted();
-    log(`warning: ${key} could not be marked as damaged: ${asFailure(error).message}`);
+    log(warning(words`${key} could not be marked as damaged: ${asFailure(error).words}`));
   }
 }
 
@@ -129,6 +130,8 @@ async function unmark(repository: Repository, key: string, { log, signal }: Read
     await endMark(repository, key, signal);
   } catch (error) {
     signal.throwIfAborted();
-    log(`warning: ${key} has passed, but a mark as damaged could not be ended: ${asFailure(error).message}`);
+    log(
+      warning(words`${key} has passed, but a mark as damaged could not be ended: ${asFailure(error).words}`),
+    );
   }
 }

@@ -1,0 +1,54 @@
+/** How messages name a backup. */
+import { NeedsUnsealKeys } from '../api/unseal-keys.ts';
+import type { Failure } from '../base/failure.ts';
+import { joinWords, Phrase, byPlace, type Words } from '../base/words.ts';
+import { parseObjectKey } from './keys.ts';
+import { shortId } from './short-id.ts';
+
+/** A backup in a sentence: its ID, which the commands of both programs take. A file or a snapshot of another tool has only its path. */
+export function nameOf(key: string): string {
+  return parseObjectKey(key) === undefined ? key : shortId(key);
+}
+
+/** Like {@link nameOf}, for a backup that the reader may restore next: `source.key` of an OpenBaoRestore takes no ID. */
+export function nameToRestore(key: string): Words {
+  return byPlace({ kubernetes: key, machine: nameOf(key) });
+}
+
+class AboutObject extends Phrase {
+  readonly key: string;
+  readonly problem: Words;
+
+  constructor(key: string, problem: Words) {
+    super([`${key}: `, ...(problem instanceof Phrase ? problem.parts : [problem])]);
+    this.key = key;
+    this.problem = problem;
+  }
+}
+
+/** `KEY: problem`, for a fault of an object, which people look for in the store by its full name. It keeps both parts. */
+export function about(key: string, problem: Words): Phrase {
+  return new AboutObject(key, problem);
+}
+
+/** What a failure says of an object, for a sentence that names that object already. */
+export function problemOf({ words }: Failure, key: string): Words {
+  return words instanceof AboutObject && words.key === key ? words.problem : words;
+}
+
+/** A failure that names the backup that it is about. */
+export function withKey(key: string, failure: Failure): Failure {
+  const { words } = failure;
+  // The key of a manifest begins with that of its backup.
+  const isNamed = words instanceof AboutObject && words.key.startsWith(key);
+  if (isNamed || failure instanceof NeedsUnsealKeys) return failure;
+  return failure.with({ message: about(key, words), cause: failure });
+}
+
+/** Joins the sentences that there are. */
+export function sentences(...all: readonly (Words | undefined)[]): Words {
+  return joinWords(
+    all.filter((each) => each !== undefined),
+    ' ',
+  );
+}
