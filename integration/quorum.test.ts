@@ -1,7 +1,7 @@
-import { readFile } from 'node:fs/promises';
 import { expect, test } from '@jest/globals';
 import { Network, type StartedTestContainer } from 'testcontainers';
 import { IMAGES } from '../emulators/images.ts';
+import { QUORUM_SECTION, readServerCommands } from '../scripts/docs/disasters.ts';
 import { serversThrough } from '../src/kubectl/rescue/servers.ts';
 import { PATHS } from '../src/model/server-pod.ts';
 import { authority } from '../src/base/testing/certificates.ts';
@@ -77,9 +77,7 @@ async function shell(name: string, script: string): Promise<string> {
 
 /** The `sh` blocks of the section for servers without the operator. */
 async function readManual() {
-  const page = await readFile(new URL('../docs/outage/quorum.md', import.meta.url), 'utf8');
-  const section = page.slice(page.indexOf('## Servers without the operator'));
-  const blocks = [...section.matchAll(/```sh\n([^`]+)```/g)].map(([, script = '']) => script);
+  const blocks = (await readServerCommands()).get(QUORUM_SECTION) ?? [];
   expect(blocks).toHaveLength(4);
   const [status = '', survivor = '', other = '', undo = ''] = blocks;
   return { status, survivor, other, undo };

@@ -43,9 +43,8 @@ export class OwnServer implements AsyncDisposable {
     folder: string,
     options: OwnServerOptions,
   ): Promise<OwnServer> {
-    const server = new OwnServer(machine, folder, options);
+    const server = await OwnServer.startEmpty(machine, folder, options);
     const { seal = '', shares: [threshold, count] = [1, 1] } = options;
-    await server.restart(seal);
     const kind = seal === '' ? 'key' : 'recovery';
     const printed = await server.shell(
       `bao operator init -format=json -${kind}-shares=${count} -${kind}-threshold=${threshold}`,
@@ -57,6 +56,17 @@ export class OwnServer implements AsyncDisposable {
     server.keys = (seal === '' ? made.unseal_keys_hex : made.recovery_keys_hex).slice(0, threshold);
     if (seal === '') await server.enter('bao operator unseal', server.keys);
     await until('the server is active', () => server.shell('bao write sys/mounts/secret type=kv'));
+    return server;
+  }
+
+  /** Starts one that is not initialized. */
+  static async startEmpty(
+    machine: ExecutorContainer,
+    folder: string,
+    options: OwnServerOptions,
+  ): Promise<OwnServer> {
+    const server = new OwnServer(machine, folder, options);
+    await server.restart();
     return server;
   }
 

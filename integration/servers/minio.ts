@@ -30,9 +30,13 @@ export class MinioServer extends S3Server {
   /** The role for web identities, which may do everything. MinIO derives its name from the audience. */
   readonly roleArn = `arn:minio:iam:::role/${createHash('sha1').update(STS_AUDIENCE).digest('base64url')}`;
 
+  /** Its address for other containers, if {@link start} has started it. */
+  readonly addressForContainers: string | undefined;
+
   /** Wraps a running server. */
-  constructor(reach: Reach) {
+  constructor(reach: Reach, addressForContainers?: string) {
     super('MinIO', reach);
+    this.addressForContainers = addressForContainers;
   }
 
   static async start({ tls = false, webIdentity = false }: MinioOptions = {}): Promise<MinioServer> {
@@ -70,7 +74,8 @@ export class MinioServer extends S3Server {
       .start();
     resources.use(started);
     const address = publishedAddress(started, PORT, tls);
-    return new MinioServer({ address, ca: ca?.pem, resource: resources.move() });
+    const inside = `http${tls ? 's' : ''}://${started.getIpAddress('bridge')}:${PORT}`;
+    return new MinioServer({ address, ca: ca?.pem, resource: resources.move() }, inside);
   }
 
   /** The target that addresses the bucket in the host name; see `loopback-names.ts`. */

@@ -7,14 +7,11 @@ const ROOT = join(import.meta.dirname, '../..');
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 const disasters = await readDisasters();
 
-test('the table has each disaster in order, with the number of its commands and a time', () => {
-  const rows = [
-    ...read('docs/outage/disasters.md').matchAll(
-      /^\|[^|]+\| \[(.+?)\]\S+ +\| (\d+) +\|[^|]+\| [1-9][\d /]*\|$/gm,
-    ),
-  ];
-  expect(rows.map(([, title, commands]) => [title, Number(commands)])).toEqual(
-    disasters.map(({ title, commands }) => [title, commands]),
+test('the tables have each disaster, in order', () => {
+  const rows = read('docs/outage/disasters.md').matchAll(/^\|[^|]+\| \[(.+?)\]\(/gm);
+  const withoutDrill = ['Restore in place', 'Other emergencies'];
+  expect([...rows].map(([, title = '']) => title).filter((title) => !withoutDrill.includes(title))).toEqual(
+    disasters.map(({ title }) => title),
   );
 });
 

@@ -4,7 +4,7 @@ import { VERSIONS } from '../../../emulators/versions.ts';
 import { readDisasters } from '../../../scripts/docs/disasters.ts';
 import type { Terminal, Typing } from '../harness/terminal.ts';
 
-/** One line of JSON for each drill that has passed. The times of docs/outage/disasters.md come from here. */
+/** One line of JSON for each drill that has passed. The times of disasters in docs/reference/performance.md come from here. */
 const RESULTS = 'test-results/drills.jsonl';
 
 /** How {@link drill} runs. Without `replies`, it confirms what the plugin asks about the cluster `bao`. */
