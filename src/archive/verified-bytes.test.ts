@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { expect, test } from '@jest/globals';
-import { verifiedBytes } from './verified-bytes.ts';
+import { verifiedBytes } from './verify-stream.ts';
 
 const VERIFIED = { bytes: 6, sha256: createHash('sha256').update('abcdef').digest('hex') };
 

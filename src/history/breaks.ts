@@ -2,10 +2,9 @@
 import { parseObjectKey } from '../archive/keys.ts';
 import { isAccepted } from './acceptance.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
-import { byScope, type Break, type StoredBreak } from './break.ts';
+import { byScope, type Break, type StoredBreak, type BreakMark, type History } from './history.ts';
 import { breakOfLoss, findLosses, isBack, isUndone, type Loss } from './content-breaks.ts';
 import { wasTest } from './earlier-releases.ts';
-import type { BreakMark, History } from './history.ts';
 import { findIdentityBreaks } from './identity-breaks.ts';
 import {
   after,
@@ -30,7 +29,7 @@ export function findBreaks(history: History, newest: ListedBackup, view: Viewpoi
     storedBreaks(mark, { history, line, steps, losses, newest }),
   );
   const open = losses.filter((loss) => !isUndone(loss, steps)).sort((a, b) => b.size - a.size);
-  const shown = withoutExplained(
+  const shown = dropEndedTotalLosses(
     open.map((loss) => breakOfLoss(loss, steps)),
     losses.map((loss) => loss.found),
   );
@@ -39,8 +38,8 @@ export function findBreaks(history: History, newest: ListedBackup, view: Viewpoi
   return [...found, ...stored.filter(({ lastGood }) => !kept.has(lastGood))].sort(byScope);
 }
 
-/** A loss of the whole has ended with those of its engines, however they came back. */
-function withoutExplained(open: readonly Break[], all: readonly Break[]): Break[] {
+/** Drops a loss of total entries once every engine that was lost with it is back. */
+function dropEndedTotalLosses(open: readonly Break[], all: readonly Break[]): Break[] {
   const hasEngine = (breaks: readonly Break[], { firstBad }: Break): boolean =>
     breaks.some((each) => each.firstBad === firstBad && each.engine !== undefined);
   return open.filter((each) => each.kind !== 'EntriesLost' || hasEngine(open, each) || !hasEngine(all, each));
@@ -96,7 +95,7 @@ function storedBreaks({ key, breaks }: BreakMark, found: Found): Break[] {
   const all = (breaks ?? [{ kind: 'EntriesLost', keepsAll: false }]).map((each) =>
     breakIn(key, each, newest),
   );
-  return withoutExplained(
+  return dropEndedTotalLosses(
     all.filter((each) => (isListed ? isOpen(each, found) : isOpenWithoutManifest(each, found))),
     all,
   );

@@ -1,7 +1,7 @@
 /** Breaks after which the backups lack a secrets engine, or most of its data. Only a restore ends one: new entries are not the lost ones. */
 import { MAX_LISTED_ENGINES, parseEngineList, type EngineCounts } from '../archive/engine-list.ts';
 import type { ListedBackup } from './backup.ts';
-import type { Break } from './break.ts';
+import type { Break } from './history.ts';
 import { comparableContents } from './earlier-releases.ts';
 import { after, restoresBefore, type Step } from './line.ts';
 import { nameOf } from '../archive/backup-names.ts';

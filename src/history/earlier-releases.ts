@@ -4,7 +4,6 @@
  * - 0.2.0 names no members, and marks the backups around a restore.
  */
 import { posix } from 'node:path';
-import * as z from 'zod';
 import { parseObjectKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { isFromElsewhere, shareAddress } from './addresses.ts';
@@ -12,6 +11,7 @@ import type { ListedBackup } from './backup.ts';
 import type { Restore } from './history.ts';
 import { continues } from './raft-log.ts';
 import type { Stored } from './records.ts';
+import * as z from 'zod';
 
 /** `.replaced`, `.replacing` and `.revised`, beside the last backup of the data that a restore has replaced. */
 export const replacedSchema = z.object({
@@ -41,7 +41,7 @@ export interface Marks {
 }
 
 /** The restores of the records, and those that only marks show. */
-export function withMarks(recorded: readonly Restore[], marks: readonly Marks[]): Restore[] {
+export function addRestoresOfMarks(recorded: readonly Restore[], marks: readonly Marks[]): Restore[] {
   const isRecorded = (one: Restore): boolean =>
     recorded.some(
       (other) =>

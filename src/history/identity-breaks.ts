@@ -1,7 +1,6 @@
 /** Breaks after which the backups are of another cluster, or of other servers. */
 import { isOrdinary, type ListedBackup } from './backup.ts';
-import type { Break } from './break.ts';
-import type { History } from './history.ts';
+import type { Break, History } from './history.ts';
 import { sinceTakeOver, type Line } from './line.ts';
 import { isOtherLog } from './raft-log.ts';
 import { nameOf } from '../archive/backup-names.ts';

@@ -1,6 +1,5 @@
-import { SKEW } from './order.ts';
+import { SKEW, countSurpassing } from './order.ts';
 import { ADOPTED } from '../archive/manifest.ts';
-import { countSurpassing } from './surpass.ts';
 import type { ListedBackup } from './backup.ts';
 import { words, type Words } from '../base/words.ts';
 import { nameToRestore } from '../archive/backup-names.ts';

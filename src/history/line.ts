@@ -46,7 +46,7 @@ export interface Line {
 export function lineOf(history: History, newest: ListedBackup, view: Viewpoint): Line {
   const backups = [...history.backups.filter(({ key }) => key !== newest.key), newest];
   const stored = new Map(backups.map(({ key, finished, stored: time = finished }) => [key, time]));
-  const whole = withPredecessors(inOrder(backups, stored), newest.origin, history);
+  const whole = lineageOf(inOrder(backups, stored), newest.origin, history);
   const origins = new Set(whole.map(({ origin }) => origin));
   const stated = history.acceptances.filter(({ origin }) => origins.has(origin)).map(({ key }) => key);
   const parts = [view.accepted, ...stated].map((key) => ({ key, open: sinceAccepted(whole, key, stored) }));
@@ -55,8 +55,8 @@ export function lineOf(history: History, newest: ListedBackup, view: Viewpoint):
   return { whole, accepted: key, steps: open.map((backup, at) => ({ backup, takeOver: takeOvers.get(at) })) };
 }
 
-/** An origin succeeds that of the backup before its first one, unless that origin has gone on beside it. */
-function withPredecessors(
+/** The backups of an origin, after those of the origins that it succeeded. An origin that still makes backups was not succeeded. */
+function lineageOf(
   ordered: readonly ListedBackup[],
   origin: string | undefined,
   past: Pick<History, 'acceptances'>,
@@ -72,7 +72,7 @@ function withPredecessors(
   const before = others.findLast((each) => isOrdinary(each) && !alive.has(each.origin));
   if (before === undefined) return own;
   return [
-    ...withPredecessors(
+    ...lineageOf(
       others.filter((each) => !alive.has(each.origin)),
       before.origin,
       past,
@@ -90,7 +90,7 @@ function followsAccepted(
   return acceptances.some((each) => each.origin === origin && backupName(each.key) < backupName(key));
 }
 
-/** By the position of the first backup that follows each. */
+/** The take-overs, each by the position of the first backup after it. */
 function takeOversIn(
   open: readonly ListedBackup[],
   { backups, restores }: History,

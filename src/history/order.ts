@@ -1,3 +1,4 @@
+/** Which of two backups is the later one. Clocks, the Raft log and the store can each be wrong about it. */
 import { byKey } from '../base/paths.ts';
 import { acceptedName, backupName, isAccepted, type AcceptedIn } from './acceptance.ts';
 import { isOtherLog } from './raft-log.ts';
@@ -53,18 +54,20 @@ export function sinceAccepted<T extends BackupManifest>(
   modified?: StoredTimes,
 ): readonly T[] {
   const at = history.findIndex(({ key }) => backupName(key) === backupName(accepted));
-  if (at >= 0) return withoutFutureOfOthers(history.slice(at), accepted, modified);
+  if (at >= 0) return dropMisdatedOfOtherClusters(history.slice(at), accepted, modified);
   const acceptance = acceptanceIn(history, accepted);
   // A clock that was behind gives a later backup an earlier key.
   const limit = (parseObjectKey(accepted)?.time.getTime() ?? Infinity) + SKEW;
   const isCovered = ({ key, finished }: BackupManifest): boolean =>
     isAccepted(key, acceptance) && (modified?.get(key) ?? finished).getTime() <= limit;
   const open = history.slice(history.findIndex((each) => !isCovered(each)));
-  return acceptedName(acceptance) !== undefined ? withoutFutureOfOthers(open, accepted, modified) : open;
+  return acceptedName(acceptance) !== undefined
+    ? dropMisdatedOfOtherClusters(open, accepted, modified)
+    : open;
 }
 
 /** Leaves out the backups of other clusters that were stored before the accepted one, although a clock that was ahead dates them later. */
-function withoutFutureOfOthers<T extends BackupManifest>(
+function dropMisdatedOfOtherClusters<T extends BackupManifest>(
   open: readonly T[],
   accepted: string,
   modified?: StoredTimes,
@@ -75,4 +78,47 @@ function withoutFutureOfOthers<T extends BackupManifest>(
     const isAhead = started.getTime() > stored.getTime() + SKEW;
     return !isAhead || stored >= time || cluster.id.startsWith(clusterId);
   });
+}
+
+type RaftPosition = BackupManifest['raft'];
+
+const byLog = (a: RaftPosition, b: RaftPosition): number => a.index - b.index || a.term - b.term;
+
+/**
+ * Whether one backup is certainly newer than another: further in the Raft log, and started later.
+ *
+ * Neither alone can be trusted. Clocks can be set back, and so is the log of a cluster that was restored from an old
+ * snapshot: judged by one of them, the backups made since would be deleted first. If the two disagree, both are kept.
+ */
+export function surpasses(one: BackupManifest, other: BackupManifest): boolean {
+  return byLog(one.raft, other.raft) >= 0 && byStart(one, other) > 0;
+}
+
+function byStart(a: BackupManifest, b: BackupManifest): number {
+  const byKey = Number(a.key > b.key) - Number(a.key < b.key);
+  return a.started.getTime() - b.started.getTime() || byLog(a.raft, b.raft) || byKey;
+}
+
+/** For each backup, how many of the others {@link surpasses} it. It sorts instead of comparing all pairs. */
+export function countSurpassing(backups: readonly BackupManifest[]): Map<BackupManifest, number> {
+  const counts = new Map<BackupManifest, number>();
+  // Positions of the backups that started later, furthest first. Unless the log went back, this only appends.
+  const later: RaftPosition[] = [];
+  for (const backup of backups.toSorted((a, b) => byStart(b, a))) {
+    const count = countLeading(later, (position) => byLog(position, backup.raft) >= 0);
+    counts.set(backup, count);
+    later.splice(count, 0, backup.raft);
+  }
+  return counts;
+}
+
+/** Binary search: how many items match, in a list that has all matches at its start. */
+export function countLeading<T>(items: readonly T[], matches: (item: T) => boolean): number {
+  let [low, high] = [0, items.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (matches(items[middle] as T)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }

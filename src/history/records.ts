@@ -1,7 +1,6 @@
 /** The objects in a cluster's folder that store restores, acceptances and breaks. Each is written once. */
 import * as z from 'zod';
-import { BREAK_KINDS } from './break.ts';
-import type { Restore } from './history.ts';
+import { BREAK_KINDS, type Restore } from './history.ts';
 
 const line = z.string().regex(/^\P{Cc}+$/u);
 const time = z.iso.datetime().transform((text) => new Date(text));

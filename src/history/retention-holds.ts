@@ -1,11 +1,15 @@
-/** What open breaks and restores make retention keep. */
-import { backupName } from './acceptance.ts';
+/** What retention keeps beyond its limits: for open breaks, restores, missing snapshots, and servers that may be a clone. */
+import { backupName, isAccepted } from './acceptance.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
-import { byScope, type Break } from './break.ts';
+import { byScope, openRestores, restoredKey, type Break, type History } from './history.ts';
 import { findBreaks } from './breaks.ts';
-import { openRestores, restoredKey, type History } from './history.ts';
 import type { Line, Viewpoint } from './line.ts';
-import type { Rule } from './retention-reasons.ts';
+import type { Rule, Assessment } from './retention-reasons.ts';
+import { manifestKey } from '../archive/keys.ts';
+import { acceptanceIn, isFirstHand } from './order.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
+import { sharesNoMember } from './raft-log.ts';
+import { serverOf, isFromElsewhere } from './addresses.ts';
 
 /** Why retention keeps more than its limits allow: the first open break, or else missing snapshots. */
 export interface Hold {
@@ -111,4 +115,120 @@ export function rulesOfDecisions(
       (key) => unwanted.has(key) && key > oldest && key >= first && (marked.has(key) || implied.has(key)),
     ],
   ];
+}
+
+/** A manifest without its snapshot. Deleting a backup leaves one for a moment, and so does a copy by another tool. Anything else is a loss. */
+export interface Leftover {
+  /** Key of the manifest. */
+  readonly key: string;
+  /** When the store received it. */
+  readonly modified: Date;
+  /** Absent if it cannot be read. */
+  readonly manifest?: ListedBackup | undefined;
+}
+
+/** When a leftover counts as abandoned. */
+interface Grace {
+  readonly now: Date;
+  /** Milliseconds. */
+  readonly abandonedAfter: number;
+}
+
+const isAbandoned = ({ modified }: Leftover, { now, abandonedAfter }: Grace): boolean =>
+  now.getTime() - modified.getTime() > abandonedAfter;
+
+/** The backups of leftovers whose snapshot should be there: no later backup is accepted, and they are not being copied here. */
+export function expectedBackups(
+  leftovers: readonly Leftover[],
+  { whole, accepted }: Line,
+  grace: Grace,
+): ListedBackup[] {
+  const acceptance = acceptanceIn(whole, accepted);
+  return leftovers.flatMap((leftover) => {
+    const { manifest, modified } = leftover;
+    if (manifest === undefined || isAccepted(manifest.key, acceptance)) return [];
+    return isFirstHand(manifest.finished, modified) || isAbandoned(leftover, grace) ? manifest : [];
+  });
+}
+
+/**
+ * A leftover stays as evidence if its snapshot is missing, and otherwise until it is abandoned.
+ * @param missing keys of the snapshots that the rules would keep
+ */
+export function assessLeftovers(
+  leftovers: readonly Leftover[],
+  missing: readonly string[],
+  grace: Grace,
+): Assessment[] {
+  const evidence = new Set(missing.map(manifestKey));
+  return leftovers.map((leftover): Assessment => {
+    const { key } = leftover;
+    if (evidence.has(key)) return { key, reasons: ['SnapshotMissing'] };
+    return isAbandoned(leftover, grace)
+      ? { key, reasons: [], exceeds: 'its snapshot no longer exists' }
+      : { key, reasons: ['SnapshotPending'] };
+  });
+}
+
+/** The report of missing snapshots; undefined if there are none. It ends when they are back, or a later backup is accepted. */
+export function holdOfMissing(missing: readonly string[], { key }: ListedBackup): Hold | undefined {
+  const last = missing.toSorted().at(-1);
+  if (last === undefined) return undefined;
+  const others = missing.length > 1 ? `, like those of ${missing.length - 1} more` : '';
+  return {
+    reason: 'SnapshotsMissing',
+    message: `${last}: its snapshot is missing${others}, although retention keeps it`,
+    key,
+  };
+}
+
+/** For the safeguards against a clone that has grown since its restore: its snapshots look like those of servers that were replaced. */
+interface Run {
+  /** The addresses of the cluster's servers, as far as this run knows them. */
+  readonly addresses?: readonly string[] | undefined;
+  readonly accepted?: string | undefined;
+}
+
+/** Bounds what is kept where addresses change all the time. */
+const MAX_OTHER_SERVERS = 3;
+const UID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
+
+/** Whether the operator has set the origin of a backup. That is the UID of an OpenBaoCluster, which no clone has. */
+export function isOfOperator({ origin = '' }: BackupManifest): boolean {
+  return UID.test(origin);
+}
+
+/**
+ * Keys of the last backups from servers that are not known to be the cluster's, unless a later one is accepted.
+ * @param history the backups of one origin, oldest first, up to the verified one
+ */
+export function lastOfOtherServers(
+  history: readonly BackupManifest[],
+  verified: BackupManifest,
+  { addresses = [], accepted }: Run,
+): Set<string> {
+  const server = serverOf(verified);
+  if (isOfOperator(verified) || server === undefined) return new Set();
+  const own = [server, ...addresses];
+  const others = history.filter(
+    (each) =>
+      each.kind !== 'pre-restore' && each.cluster.id === verified.cluster.id && isFromElsewhere(each, own),
+  );
+  const acceptance = acceptanceIn(history, accepted);
+  const last = [...new Map(others.map((each) => [serverOf(each), each.key])).values()].sort();
+  return new Set(last.slice(-MAX_OTHER_SERVERS).filter((key) => !isAccepted(key, acceptance)));
+}
+
+/** Whether the verified backup has no member in common with the one before it, and is not accepted. Its run deletes nothing. */
+export function isFirstOfNewServers(
+  history: readonly BackupManifest[],
+  verified: BackupManifest,
+  { accepted }: Run,
+): boolean {
+  const before = history.findLast(({ key, kind }) => key !== verified.key && kind !== 'pre-restore');
+  return (
+    before !== undefined &&
+    sharesNoMember(before, verified) &&
+    !isAccepted(before.key, acceptanceIn(history, accepted))
+  );
 }

@@ -1,14 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
 import { objectKey } from '../archive/keys.ts';
-import { type RetentionPlan } from './retention.ts';
+import { wantedInCopy, type RetentionPlan } from './retention.ts';
 import { firstOfPeriods } from './retention-calendar.ts';
 import { EMPTY_PAST } from './history.ts';
-import { wantedInCopy } from './retention-copy.ts';
 import type { Limits } from './retention-limits.ts';
 import { shortId } from '../archive/short-id.ts';
 import { contentsOf, DAY } from './testing/days.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
-import { type MarkedBackup, planWithMarks, type GivenBackups } from './testing/past.ts';
+import { planWithMarks, type MarkedBackup, type GivenBackups } from './testing/past.ts';
 
 const LOCATION = { pathPrefix: 'all', namespace: 'ns', cluster: 'bao', clusterId: aManifest().cluster.id };
 

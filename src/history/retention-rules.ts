@@ -1,19 +1,10 @@
 import { formatDuration } from '../base/units.ts';
 import { backupName } from './acceptance.ts';
 import { SKEW, type StoredTimes } from './order.ts';
-import type { BackupKind } from '../archive/keys.ts';
 import { firstOfPeriods, type Dated } from './retention-calendar.ts';
-import type { Limits } from './retention-limits.ts';
+import type { Limits, Timed } from './retention-limits.ts';
 import { PERIOD_REASONS, type Assessment, type KeepReason } from './retention-reasons.ts';
 import { isShortId, shortId } from '../archive/short-id.ts';
-
-/** What the rules need to know of a backup. */
-export interface Timed {
-  readonly key: string;
-  readonly kind: BackupKind;
-  readonly started: Date;
-  readonly finished: Date;
-}
 
 /** The backups of one cluster, and the clocks. */
 export interface Timeline {

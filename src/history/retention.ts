@@ -1,17 +1,25 @@
 import { byKey } from '../base/paths.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
-import type { Break } from './break.ts';
-import type { History, Past } from './history.ts';
+import type { Break, History, Past } from './history.ts';
 import { lineOf, type Line } from './line.ts';
 import { inOrder, type StoredTimes } from './order.ts';
-import { holdingBreaks, holdOf, rulesOfDecisions, rulesOfRestores, type Hold } from './retention-holds.ts';
-import { applyLimits, hasLimit, type Limits } from './retention-limits.ts';
-import { assessLeftovers, expectedBackups, holdOfMissing, type Leftover } from './retention-missing.ts';
+import {
+  holdingBreaks,
+  holdOf,
+  rulesOfDecisions,
+  rulesOfRestores,
+  assessLeftovers,
+  expectedBackups,
+  holdOfMissing,
+  isFirstOfNewServers,
+  lastOfOtherServers,
+  type Hold,
+  type Leftover,
+} from './retention-holds.ts';
+import { applyLimits, hasLimit, splitByScope, type Limits } from './retention-limits.ts';
 import { explain, periodsOf, type Assessment, type KeepReason, type Rule } from './retention-reasons.ts';
 import { applyRules, unmatchedPins } from './retention-rules.ts';
-import { splitByScope } from './retention-scope.ts';
-import { isFirstOfNewServers, lastOfOtherServers } from './retention-servers.ts';
 
 /** Which backups are deleted. */
 export interface RetentionPolicy extends Limits {
@@ -91,21 +99,33 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   }
   const judged = judgeRun(stored, verified);
   const { newest, line, breaks } = judged;
-  const ruled = byRules(stored, newest, policy, now);
-  const missing = findMissing(expectedBackups(withoutObject, line, grace), { stored, newest, policy, now });
-  const missingPins = missingPinsOf(policy, ruled, modified);
+  const ruled = assessByRules(stored, newest, policy, now);
+  const missing = findMissing(
+    expectedBackups(withoutObject, line, grace),
+    { ...stored, verified: newest },
+    policy,
+    now,
+  );
+  // `modified` has all snapshots, also the unusable ones.
+  const missingPins = unmatchedPins(policy.pinned ?? [], [
+    ...ruled.map(({ key }) => key),
+    ...(modified?.keys() ?? []),
+  ]);
   const assessed = addReasons(
     [...assessLeftovers(withoutObject, missing, grace), ...ruled],
     [['PinMissing', () => missingPins.length > 0]],
   );
-  const guarded = hasLimit(policy) ? withGuards(assessed, judged, stored, policy) : assessed;
-  const held = holdOfMissing(missing, newest);
-  return {
-    ...(held && { held, holdsAll: false }),
-    ...describeHold(breaks, newest),
+  const plan = {
     ...(missingPins.length > 0 && { missingPins }),
-    ...planOf(guarded),
+    ...planOf(hasLimit(policy) ? addSafeguards(assessed, judged, stored, policy) : assessed),
   };
+  const held = holdOf(breaks, newest);
+  if (held !== undefined) {
+    const withLostData = [...new Set(breaks.flatMap(({ withData }) => withData))];
+    return { held, breaks, holdsAll: breaks.some(({ keepsAll }) => keepsAll), withLostData, ...plan };
+  }
+  const ofMissing = holdOfMissing(missing, newest);
+  return ofMissing === undefined ? plan : { held: ofMissing, holdsAll: false, ...plan };
 }
 
 function judgeRun(stored: StoredBackups, verified: BackupManifest): Judged {
@@ -138,7 +158,12 @@ function orderOf(
 }
 
 /** What limits, calendar, `minAge` and pins say of each backup. */
-function byRules(stored: StoredBackups, verified: ListedBackup, policy: Limits, now: Date): Assessment[] {
+function assessByRules(
+  stored: StoredBackups,
+  verified: ListedBackup,
+  policy: Limits,
+  now: Date,
+): Assessment[] {
   const { archived = [], failedChecks = new Map<string, string>() } = stored;
   const ordered = orderOf(stored.manifests, verified, stored.modified);
   const history = ordered.slice(0, ordered.indexOf(verified) + 1);
@@ -156,20 +181,12 @@ function byRules(stored: StoredBackups, verified: ListedBackup, policy: Limits, 
   });
 }
 
-/** Keys of those of these backups without a snapshot that the rules would keep. Like damaged ones, they displace no other. */
+/** Keys of the backups in `expected`, which lack their snapshot, that the rules would keep. Like damaged ones, they displace no other. */
 function findMissing(
   expected: readonly ListedBackup[],
-  {
-    stored,
-    newest,
-    policy,
-    now,
-  }: {
-    readonly stored: StoredBackups;
-    readonly newest: ListedBackup;
-    readonly policy: Limits;
-    readonly now: Date;
-  },
+  stored: StoredBackups & { readonly verified: ListedBackup },
+  policy: Limits,
+  now: Date,
 ): string[] {
   if (expected.length === 0) return [];
   const keys = new Set(expected.map(({ key }) => key));
@@ -182,17 +199,9 @@ function findMissing(
   };
   // A later run may be deleting a backup of its own.
   const isKept = ({ reasons }: Assessment): boolean => reasons.some((reason) => reason !== 'AfterVerified');
-  return byRules(all, newest, policy, now).flatMap((each) =>
+  return assessByRules(all, stored.verified, policy, now).flatMap((each) =>
     keys.has(each.key) && isKept(each) ? each.key : [],
   );
-}
-
-function describeHold(breaks: readonly Break[], newest: ListedBackup): Partial<RetentionPlan> {
-  const held = holdOf(breaks, newest);
-  const withLostData = [...new Set(breaks.flatMap(({ withData }) => withData))];
-  return held === undefined
-    ? {}
-    : { held, breaks, holdsAll: breaks.some(({ keepsAll }) => keepsAll), withLostData };
 }
 
 /** What retention has worked out about the verified backup. */
@@ -208,7 +217,7 @@ interface Judged {
 }
 
 /** Adds the reasons that no limit overrides. */
-function withGuards(
+function addSafeguards(
   assessed: readonly Assessment[],
   judged: Judged,
   stored: StoredBackups,
@@ -230,23 +239,9 @@ function withGuards(
     ['NewServers', (key) => hasNewServers && unwanted.has(key)],
     ...rulesOfRestores(history, good, [...history.backups, ...(stored.archived ?? [])]),
   ]);
+  const isThinned = policy.keep !== undefined || (policy.pinned ?? []).length > 0;
   // These rules come last: they depend on what the others keep.
-  return addReasons(guarded, rulesOfDecisions(history, line, unwantedOf(guarded), isThinned(policy)));
-}
-
-/** @param modified has all snapshots, also the unusable ones */
-function missingPinsOf(
-  { pinned = [] }: Limits,
-  backups: readonly Assessment[],
-  modified?: StoredTimes,
-): string[] {
-  const keys = [...backups.map(({ key }) => key), ...(modified?.keys() ?? [])];
-  return unmatchedPins(pinned, keys);
-}
-
-/** Whether old backups are kept while those between them are deleted. */
-function isThinned({ keep, pinned = [] }: Limits): boolean {
-  return keep !== undefined || pinned.length > 0;
+  return addReasons(guarded, rulesOfDecisions(history, line, unwantedOf(guarded), isThinned));
 }
 
 function unwantedOf(assessed: readonly Assessment[]): Set<string> {
@@ -271,4 +266,28 @@ function planOf(assessed: readonly Assessment[]): RetentionPlan {
     else deletions.push({ key, because, ...(newer !== undefined && { newer }) });
   }
   return { keep, delete: deletions };
+}
+
+/** The backups of a source and of its copy. All have the keys that they have, or will have, in the copy. */
+export interface SourceAndCopy {
+  readonly source: readonly ListedBackup[];
+  readonly copy: readonly ListedBackup[];
+  /** Of both stores. */
+  readonly past: Past;
+  /** The latest backup of the cluster, from either list. Without it, all are wanted. */
+  readonly latest: ListedBackup | undefined;
+  /** When each backup was first stored. A copy's manifest records that, so its own retention will decide the same. */
+  readonly modified?: StoredTimes | undefined;
+  readonly accepted?: string | undefined;
+  readonly addresses?: readonly string[] | undefined;
+}
+
+/** The backups of the source that the copy lacks, and that its retention would keep if it had them all. */
+export function wantedInCopy(lists: SourceAndCopy, policy: RetentionPolicy, now: Date): ListedBackup[] {
+  const { source, copy, past, latest: verified, modified, accepted, addresses } = lists;
+  const present = new Set(copy.map(({ key }) => key));
+  const manifests = [...new Map([...copy, ...source].map((each) => [each.key, each])).values()];
+  const stored = { verified, manifests, past, modified, accepted, addresses, withoutObject: [] };
+  const kept = new Set(planRetention(stored, policy, now).keep.map(({ key }) => key));
+  return source.filter(({ key }) => kept.has(key) && !present.has(key));
 }

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { forAll, oracleTimeout } from '../base/testing/oracle.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
-import { countSurpassing, surpasses } from './surpass.ts';
+import { countSurpassing, surpasses } from './order.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
 
 /** The rule as decision 7 states it. */

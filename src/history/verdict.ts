@@ -1,10 +1,17 @@
 /** Which backup `latest` is, and what speaks against it. Every command reads this verdict, and none works it out again. */
 import { parseEngineList } from '../archive/engine-list.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
-import type { Break } from './break.ts';
+import {
+  isAfter,
+  openRestores,
+  restoredKey,
+  timeOfRestore,
+  type Break,
+  type History,
+  type Restore,
+} from './history.ts';
 import { findBreaks } from './breaks.ts';
 import { wasTest, withoutLegacyCounts } from './earlier-releases.ts';
-import { isAfter, openRestores, restoredKey, timeOfRestore, type History, type Restore } from './history.ts';
 import { predecessorsOn } from './identity-breaks.ts';
 import { byFinish, latestBackup, type LatestFilter } from './latest.ts';
 import { lineOf, type Viewpoint } from './line.ts';
@@ -51,7 +58,11 @@ export function judge(history: History, query: LatestQuery): Verdict {
     ...doubtsOfRestores(history, latest, restoresAgainst(history, latest, query)),
     ...breaks
       .filter((each) => !isRestoredSince(history, each, latest))
-      .map((each) => doubtOfBreak(each, latest)),
+      .map(({ kind, message, lastGood, firstBad }) => ({
+        reason: kind,
+        alternative: lastGood === latest.key ? firstBad : lastGood,
+        message,
+      })),
     ...doubtsOfOrigins({ ...history, backups }, latest, chosen),
   ];
   return {
@@ -91,7 +102,10 @@ function isChosenLater(history: History, latest: ListedBackup, query: LatestQuer
   );
 }
 
-/** With `before`: those up to that time, those of another cluster, and those that have gone back behind the backup since the newest. */
+/**
+ * The restores that cast doubt on `latest`: all since that backup. With `before`, only restores before that time, restores of another
+ * cluster's data, and restores of an older backup that no backup has followed.
+ */
 function restoresAgainst(
   history: History,
   latest: ListedBackup,
@@ -160,29 +174,29 @@ function isRestoredSince(
   );
 }
 
-function doubtOfBreak({ kind, message, lastGood, firstBad }: Break, { key }: ListedBackup): Doubt {
-  return { reason: kind, alternative: lastGood === key ? firstBad : lastGood, message };
-}
-
 /**
- * With the origin that was asked for: another has a newer backup that may be of the same servers, so the origin may have changed.
- * Without it: another has backups of other servers, unless those of `latest` have since been accepted, or have taken over.
+ * Doubts from other origins with the same cluster ID.
+ * - If the query names the origin of `latest`: a newer backup may be of the same servers, whose origin has changed.
+ * - Otherwise: a backup is of other servers, and the servers of `latest` were neither accepted nor took over since.
  */
 function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQuery): Doubt[] {
   const others = history.backups.filter(
     (each) => isOrdinary(each) && each.origin !== latest.origin && each.cluster.id === latest.cluster.id,
   );
   const isAsked = query.origin !== undefined && query.origin === latest.origin;
+  const mayBeNewerOfSameServers = (each: ListedBackup): boolean =>
+    (byFinish(each, latest) > 0 ||
+      (each.raft.index > latest.raft.index && Number(each.stored) > Number(latest.stored))) &&
+    !isOtherLog(each, latest);
+  // Servers that were replaced hide a clone's members, but not that its index is behind.
+  const isOfOtherServers = (each: ListedBackup): boolean =>
+    isOtherLog(each, latest) ||
+    (each.finished <= latest.started &&
+      latest.raft.index < each.raft.index &&
+      latest.raft.members !== undefined);
   const other = isAsked
-    ? others.findLast(
-        (each) =>
-          (byFinish(each, latest) > 0 ||
-            (each.raft.index > latest.raft.index && Number(each.stored) > Number(latest.stored))) &&
-          !isOtherLog(each, latest),
-      )
-    : others.findLast(
-        (each) => isOfOtherServers(each, latest) && !isSuperseded(history, each, latest, query),
-      );
+    ? others.findLast(mayBeNewerOfSameServers)
+    : others.findLast((each) => isOfOtherServers(each) && !isSuperseded(history, each, latest, query));
   if (other === undefined) return [];
   const [theirs, which] = [
     other.origin ?? 'none',
@@ -197,11 +211,7 @@ function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQu
   ];
 }
 
-/** Servers that were replaced hide a clone's members, but not that its index is behind. */
-function isOfOtherServers(other: ListedBackup, latest: ListedBackup): boolean {
-  const isBehind = other.finished <= latest.started && latest.raft.index < other.raft.index;
-  return isOtherLog(other, latest) || (isBehind && latest.raft.members !== undefined);
-}
+/** Whether a take-over or an acceptance on the line of `latest` came after the other backup. */
 
 function isSuperseded(
   history: History,

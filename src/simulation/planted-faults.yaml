@@ -133,7 +133,7 @@
 - id: comes-to-rest/writes
   says: Each run of prune writes a record, also of nothing.
   plant:
-    file: executor/maintenance/prune-traces.ts
+    file: executor/operations/prune/prune.ts
     replace: if (keys.length > 0) await
     with: await
   history: { site: servers, seed: 1, setup: *keepsOne, steps: [{ do: backUp }] }

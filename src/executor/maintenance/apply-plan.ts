@@ -1,16 +1,17 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { manifestKey, parseObjectKey } from '../../archive/keys.ts';
+import { manifestKey, parseObjectKey, acceptedKey, endedKey, restoreTime } from '../../archive/keys.ts';
 import type { Deletion } from '../../history/retention.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
-import { removeOldRecords, storeFindings } from './store-findings.ts';
 import { LONGEST_RUN } from '../repository/unusable.ts';
 import { missingPinFailure } from './missing-pins.ts';
 import type { CheckedPlan } from './plan.ts';
 import { words } from '../../base/words.ts';
+import { isAfter, timeOfRestore, type StoredBreak } from '../../history/history.ts';
+import { ignoreRefusal } from '../repository/small-objects.ts';
 
 /**
  * Stores what the plan has found, and carries out the deletions of a plan, several at a time. If one fails, the others still happen.
@@ -132,4 +133,60 @@ const isProtected = (failure: unknown): boolean => failure instanceof ObjectProt
 /** Whether {@link applyPlan} failed only because the store protects backups from deletion for a time. */
 export function isOnlyProtected({ code, cause }: Failure): boolean {
   return code === 'store-forbidden' && isProtected(cause);
+}
+
+/** Stores an acceptance, the open breaks and new counts, and removes the marks of breaks that have ended. Later runs go by these objects, so this precedes any deletion. */
+async function storeFindings(
+  repository: Repository,
+  checked: CheckedPlan,
+  signal: AbortSignal,
+): Promise<void> {
+  const { plan, catalogue, accepted, released, recounted } = checked;
+  if (accepted !== undefined && !catalogue.records.includes(acceptedKey(accepted.key)))
+    await repository
+      .add(acceptedKey(accepted.key), JSON.stringify({ origin: accepted.origin }), signal)
+      .catch(ignoreRefusal);
+  for (const key of plan.withLostData ?? []) {
+    const mark = { key, kind: 'keep' } as const;
+    if (catalogue.sidecars.has(sidecarKey(mark)) || !catalogue.modified.has(key)) continue;
+    const own = (plan.breaks ?? []).filter(({ withData }) => withData.includes(key));
+    const breaks = own.map(({ kind, firstBad, keepsAll, engine }): StoredBreak => ({
+      kind,
+      firstBad,
+      keepsAll,
+      engine,
+    }));
+    await repository.addSidecar(mark, JSON.stringify({ breaks }), signal);
+  }
+  for (const key of released) await repository.removeSidecar({ key, kind: 'keep' }, signal);
+  for (const { key } of plan.keep.filter((each) => recounted.has(each.key)))
+    await repository.addSidecar({ key, kind: 'counts' }, JSON.stringify(recounted.get(key)), signal);
+}
+
+/**
+ * Removes the records of restores that no backup is older than. The last take-over stays, since a copy may still need it.
+ * @param gone keys that this run has deleted
+ */
+async function removeOldRecords(
+  repository: Repository,
+  { catalogue }: CheckedPlan,
+  gone: ReadonlySet<string>,
+  signal: AbortSignal,
+): Promise<void> {
+  if (gone.size === 0) return;
+  const left = catalogue.backups.filter(({ key }) => !gone.has(key));
+  const [oldest] = [...catalogue.modified.keys()].filter((key) => !gone.has(key)).sort();
+  const limit = parseObjectKey(oldest ?? '')?.time.getTime() ?? 0;
+  const lastTakeOver = catalogue.restores.findLast(({ takesOver }) => takesOver === true);
+  const isOld = (key: string): boolean => {
+    const restore = catalogue.restores.find(({ record }) => key === record || key === endedKey(record));
+    if (restore === undefined) return Number(restoreTime(key)) < limit;
+    return (
+      restore !== lastTakeOver &&
+      timeOfRestore(restore) < limit &&
+      !left.some((backup) => isAfter(restore, backup))
+    );
+  };
+  // The start goes first: without its end, a restore that was refused would count.
+  for (const key of catalogue.records.filter(isOld).reverse()) await repository.remove(key, signal);
 }

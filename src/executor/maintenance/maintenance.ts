@@ -1,5 +1,5 @@
 import type { Inventory, ReportedBackup, ReportedVerdict } from '../../api/report.ts';
-import { asFailure, Failure } from '../../base/failure.ts';
+import { asFailure, type Failure } from '../../base/failure.ts';
 import { byKey } from '../../base/paths.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
@@ -16,7 +16,7 @@ import { adoptOrphans } from './adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from './apply-plan.ts';
 import { requireReadable, requireReadableClass, requireUsable, UnusableBackup } from './own-backup.ts';
 import { planFor } from './plan.ts';
-import { updateIndex } from './update-index.ts';
+import { updateIndex } from './plan-checks.ts';
 import { words, type Words } from '../../base/words.ts';
 
 /** Maintenance runs after a backup was made, and never before: a run that fails deletes nothing. */

@@ -8,7 +8,6 @@ import { lineOf } from '../../history/line.ts';
 import { holdOf } from '../../history/retention-holds.ts';
 import { judge, type LatestQuery, type Verdict } from '../../history/verdict.ts';
 import { summarizePredecessors } from './predecessor.ts';
-import { neededSealKeys } from './seal-keys.ts';
 import { findUnusable } from './unusable.ts';
 
 /** What a run knows besides the catalogue. */
@@ -101,4 +100,20 @@ export function summaryOf(manifest: BackupManifest): ReportedBackup {
   const { keyId, rootKeyId } = manifest.seal;
   const keys = { sealKeyId: keyId, rootSealKeyId: rootKeyId === keyId ? undefined : rootKeyId };
   return { key, kind, bytes, sha256, started, finished, leaderSeconds, source, origin, ...keys, provenBy };
+}
+
+/** The seal keys that backups need, the one that was retired first at the start. A Shamir seal names none. */
+export function neededSealKeys(
+  backups: readonly BackupManifest[],
+): Pick<Inventory, 'sealKeys' | 'sealKeyCount'> {
+  const needs = backups.flatMap(({ seal: { keyId, rootKeyId }, finished }) =>
+    [...new Set([keyId, rootKeyId])].flatMap((id) => (id ? [{ id, time: finished.getTime() }] : [])),
+  );
+  const sealKeys = [...Map.groupBy(needs, ({ id }) => id)]
+    .map(([id, all]) => {
+      const last = all.reduce((latest, { time }) => Math.max(latest, time), 0);
+      return { id, count: all.length, until: new Date(last).toISOString() };
+    })
+    .sort((a, b) => a.until.localeCompare(b.until) || a.id.localeCompare(b.id));
+  return sealKeys.length === 0 ? {} : { sealKeys, sealKeyCount: sealKeys.length };
 }

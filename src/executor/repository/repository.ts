@@ -10,15 +10,19 @@ import { verifyStream } from '../../archive/verify-stream.ts';
 import { openStore } from '../../stores/open.ts';
 import type { ObjectStore, StaleUploads, StoreAccess, Upload } from '../../stores/store.ts';
 import { readCatalogue, type Catalogue } from './catalogue.ts';
-import { readChanges, type Changes, type ListedFolder } from './changes.ts';
-import { requireStart } from './check-start.ts';
+import {
+  readChanges,
+  deleteLeftovers,
+  writePruneRecord,
+  type Changes,
+  type ListedFolder,
+} from './changes.ts';
+import { requireStart, readManifest, writeManifest } from './manifest-io.ts';
 import { listObjects, objectsBelow, snapshotKeyOf, type Listing } from './listing.ts';
 import { fatesIn, type Fate } from './lost-backups.ts';
 import { ManifestIndex } from './manifest-index.ts';
-import { readManifest, writeManifest } from './manifest-io.ts';
 import { isFaultOfObject } from './object-faults.ts';
 import { permissionTests, type PermissionTests } from './permissions.ts';
-import { deleteLeftovers, writePruneRecord } from './prune-record.ts';
 import { sidecarKey, type Sidecar } from './sidecars.ts';
 import { ignoreRefusal, readText } from './small-objects.ts';
 import { findHider, listUntilShown, type StoreFolder } from './unlisted.ts';

@@ -471,7 +471,7 @@ describe('a cluster that was created again', () => {
     expect(warn.mock.calls.map(String)).toEqual([expect.stringMatching(`earlier cluster .*${lost.key}`)]);
   });
 
-  test('is no predecessor of the cluster before it', async () => {
+  test('latest of the old origin ignores the rebuilt cluster', async () => {
     expect(await outcome(storeWith(...all), { origin: 'old' })).toBe(lost.key);
   });
 });

@@ -184,6 +184,7 @@ function stepBack(history: BackupHistory, query: LatestQuery): Candidate | undef
   return { manifest, skipped };
 }
 
+/** Finds `latest`, then refuses it or warns, in the order in which the reasons matter. */
 function selectLatest(
   repository: Repository,
   history: Catalogue,
@@ -194,17 +195,20 @@ function selectLatest(
   const verdict = judge(history, selector);
   requireDecided(history, verdict, selector);
   requireNotReplaced(verdict, selector);
-  reportDoubts(verdict, selector);
-  requireOrder(history, found.manifest, selector);
+  const {
+    latest,
+    doubts: [doubt],
+  } = verdict;
+  if (latest && doubt && selector.refusal) throw selector.refusal(latest.key, doubt);
+  for (const message of messagesBesidesPredecessors(verdict)) selector.warn?.(message);
+  const misdated = findMisdated(history.backups, found.manifest, selector.before);
+  if (misdated !== undefined) {
+    throw new AmbiguousLatest('config', misdatedMessage(found.manifest, misdated), {
+      hint: 'A clock was probably wrong. Name the backup that you want, or make a new backup.',
+    });
+  }
   warnOfOthers(history, found, selector);
   return { ...found, doubts: verdict.doubts };
-}
-
-function reportDoubts(verdict: Verdict, { refusal, warn }: BackupSelector): void {
-  const { latest, doubts } = verdict;
-  const [first] = doubts;
-  if (latest && first && refusal) throw refusal(latest.key, first);
-  for (const message of messagesBesidesPredecessors(verdict)) warn?.(message);
 }
 
 function warnOfOthers(history: Catalogue, found: Candidate, selector: BackupSelector): void {
@@ -277,12 +281,4 @@ function warnOfOffered(history: Catalogue, offered: ListedBackup, selector: Back
   selector.warn?.(
     words`the earlier cluster has a newer backup than ${nameToRestore(offered.key)}, which cannot be used: ${newer.failure.words}`,
   );
-}
-
-function requireOrder({ backups }: BackupHistory, selected: ListedBackup, { before }: BackupSelector): void {
-  const misdated = findMisdated(backups, selected, before);
-  if (misdated === undefined) return;
-  throw new AmbiguousLatest('config', misdatedMessage(selected, misdated), {
-    hint: 'A clock was probably wrong. Name the backup that you want, or make a new backup.',
-  });
 }

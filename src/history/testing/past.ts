@@ -1,5 +1,5 @@
 import type { ListedBackup } from '../backup.ts';
-import { withMarks, type Replaced } from '../earlier-releases.ts';
+import { addRestoresOfMarks, type Replaced } from '../earlier-releases.ts';
 import { EMPTY_PAST, timeOfRestore, type BreakMark, type History, type Past } from '../history.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy, type StoredBackups } from '../retention.ts';
 
@@ -16,7 +16,9 @@ export function historyOf(backups: readonly MarkedBackup[], past: Partial<Past> 
     const received = content?.time === undefined ? stored : new Date(content.time);
     return { key, backup, replaced: content ? [{ key: `${key}.replaced`, received, content }] : [] };
   });
-  const restores = withMarks(past.restores ?? [], marks).sort((a, b) => timeOfRestore(a) - timeOfRestore(b));
+  const restores = addRestoresOfMarks(past.restores ?? [], marks).sort(
+    (a, b) => timeOfRestore(a) - timeOfRestore(b),
+  );
   return { ...EMPTY_PAST, ...past, restores, backups };
 }
 

@@ -3,8 +3,7 @@ import { describeProtection } from '../../../api/describe-protection.ts';
 import { ObjectProtected } from '../../../stores/failures.ts';
 import { requireReadableClass, requireUsable } from '../../maintenance/own-backup.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
-import { latestFindings } from './backups.ts';
-import { checkStore } from './store.ts';
+import { latestFindings, checkStore } from './store.ts';
 
 const { signal } = new AbortController();
 

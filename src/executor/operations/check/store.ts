@@ -1,17 +1,23 @@
 import type { ReportedResult, ReportedVerdict } from '../../../api/report.ts';
-import { messageOf } from '../../../base/failure.ts';
+import { messageOf, Failure } from '../../../base/failure.ts';
 import { ObjectProtected } from '../../../stores/failures.ts';
 import { pinFailure } from '../../maintenance/missing-pins.ts';
 import { previewPlan } from '../../maintenance/plan.ts';
 import { newestOf, summarizeBackups, verdictOn } from '../../repository/inventory.ts';
 import { PERMISSIONS, type Permission } from '../../repository/permissions.ts';
-import type { RetentionPolicy } from '../../../history/retention.ts';
+import type { RetentionPolicy, RetentionPlan } from '../../../history/retention.ts';
 import { hasLimit } from '../../../history/retention-limits.ts';
 import { judge, mayBeAccepted, type LatestQuery } from '../../../history/verdict.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { latestFindings, wouldDeleteOf } from './backups.ts';
 import { findingOf, runCheck, type Finding } from './finding.ts';
 import { words } from '../../../base/words.ts';
+import type { WouldDelete } from '../../../api/would-delete.ts';
+import { byKey } from '../../../base/paths.ts';
+import type { ListedBackup } from '../../../history/backup.ts';
+import { parseObjectKey } from '../../../archive/keys.ts';
+import type { Catalogue } from '../../repository/catalogue.ts';
+import { rootKeyFailure } from './root-key.ts';
+import { sentences } from '../../../archive/backup-names.ts';
 
 /** The findings about the store, and its backups. */
 export interface StoreCheck extends Pick<
@@ -60,7 +66,7 @@ export async function checkStore(
   // Credentials without delete are recommended, as long as another program can read and prune what they write.
   const mayLackDelete = !hasLimit(viewer.policy) && passed.has('read') && passed.has('list');
   const protection = passed.has('write') && {
-    protection: withLock(await readProtection(repository, signal), tested),
+    protection: protectionFromFindings(await readProtection(repository, signal), tested),
   };
   const { findings = [], ...summary } = passed.has('list') ? await summarize(repository, viewer, signal) : {};
   const permissions = tested
@@ -87,7 +93,7 @@ function acceptMissingDelete(finding: Finding): Finding {
 }
 
 /** Some stores lock objects by rules that their S3 API does not show, as R2 does. */
-function withLock(
+function protectionFromFindings(
   protection: StoreCheck['protection'],
   findings: readonly Finding[],
 ): StoreCheck['protection'] {
@@ -149,4 +155,58 @@ async function summarize(
     signal.throwIfAborted();
     return {};
   }
+}
+
+/**
+ * What speaks against a restore of `latest`. An archived backup is only a warning, since the store may be that of a copy.
+ * @param unusable key of the newest backup that is newer than `latest`, and cannot be used
+ */
+export function latestFindings(
+  catalogue: Pick<Catalogue, 'unusable'>,
+  latest: ListedBackup | undefined,
+  unusable: string | undefined,
+): Finding[] {
+  const newer = catalogue.unusable.find(({ key }) => key === unusable);
+  const check = { side: 'store', check: 'latest', optional: true } as const;
+  if (latest === undefined && newer !== undefined && newer.reason !== 'archived') {
+    const failure = new Failure(
+      'backup-unusable',
+      words`no backup can be used. The newest: ${newer.failure.words}`,
+      {
+        hint: sentences('Make a backup now.', newer.failure.hintWords),
+      },
+    );
+    return findingOf({ ...check, optional: false }, failure);
+  }
+  return [newer?.failure, latest && archivedFailure(latest), latest && rootKeyFailure(latest)].flatMap(
+    (failure) => findingOf(check, failure),
+  );
+}
+
+function archivedFailure({ key, archived }: ListedBackup): Failure | undefined {
+  if (archived !== true) return undefined;
+  return new Failure(
+    'object-archived',
+    `${key}: is in an archive tier, from which it takes hours to get it back`,
+    {
+      hint: 'Unless this store has only copies, exclude the newest backups from its lifecycle rule, and make a backup.',
+    },
+  );
+}
+
+/** Backups that are named at each end of those that would be deleted. */
+const EXAMPLES = 3;
+
+/** The summary of a plan. A manifest without its snapshot is no backup. */
+function wouldDeleteOf(plan: RetentionPlan): WouldDelete {
+  const isBackup = ({ key }: { readonly key: string }): boolean => parseObjectKey(key) !== undefined;
+  const deleted = plan.delete.filter(isBackup).toSorted(byKey);
+  const kept = plan.keep.filter(isBackup).toSorted(byKey);
+  const named = deleted.filter((_each, at) => at < EXAMPLES || at >= deleted.length - EXAMPLES);
+  return {
+    count: deleted.length,
+    kept: kept.length,
+    oldestKept: kept[0]?.key,
+    examples: named.map(({ key, because }) => ({ key, because })),
+  };
 }

@@ -8,7 +8,7 @@ import { isDamage } from '../../repository/object-faults.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
 import { keyBelow } from './plan.ts';
-import { copySidecars, type Ends } from './sidecars.ts';
+import { copySidecars, type Ends } from './records.ts';
 import { endMark } from '../verify/update-mark.ts';
 import { words, ofDestination, type Words } from '../../../base/words.ts';
 import { about, problemOf } from '../../../archive/backup-names.ts';

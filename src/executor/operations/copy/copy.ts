@@ -5,7 +5,7 @@ import { checkPrefix, parseObjectKey } from '../../../archive/keys.ts';
 import { restoredSince } from '../../../history/history.ts';
 import { isStoreFull } from '../../../stores/failures.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
-import type { Catalogue } from '../../repository/catalogue.ts';
+import type { Catalogue, Unusable } from '../../repository/catalogue.ts';
 import { latestBackup } from '../../../history/latest.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import { judge } from '../../../history/verdict.ts';
@@ -13,15 +13,14 @@ import { offerToAccept, summarizePredecessors, unusablePredecessor } from '../..
 import { hintForEmpty } from '../../repository/unlisted.ts';
 import { mayBeRunning, newerUnusable } from '../../repository/unusable.ts';
 import { conflict, copyBackup, damagedCopy, inDestination, type Transfer } from './copy-backup.ts';
-import { dueMarkedInCopy, isReportedDamage } from './damage.ts';
 import { notesOnCopy } from './notes.ts';
-import { keyBelow, wantedBackups, withCredibleTimes, type CopyPlanning } from './plan.ts';
-import { copyRecords } from './records.ts';
+import { keyBelow, wantedBackups, correctBackdatedTimes, type CopyPlanning } from './plan.ts';
+import { copyRecords, copySidecars, lacksSidecars } from './records.ts';
 import { makeRoom, previewCopy, retainCopy, type Copied, type Retained } from './retention.ts';
-import { copySidecars, lacksSidecars } from './sidecars.ts';
 import { verifyMarked } from '../verify/stored.ts';
 import { words, type Words } from '../../../base/words.ts';
 import { problemOf, sentences } from '../../../archive/backup-names.ts';
+import { sidecarKey } from '../../repository/sidecars.ts';
 
 /** What `copy` works with. */
 export interface CopyInput
@@ -49,7 +48,7 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
   const listed = await source.list(signal);
   requireBackups(input, listed);
   const [to, prefix] = [await listDestination(input, listed).catch(inDestination), destination.prefix];
-  const run = { ...input, from: withCredibleTimes(listed, to, prefix), to, prefix };
+  const run = { ...input, from: correctBackdatedTimes(listed, to, prefix), to, prefix };
   if (!dryRun) await requireTwoLocations(run);
   const skipped = findUnusable(run);
   const copied: string[] = [];
@@ -234,14 +233,14 @@ async function copyOne(run: Run, backup: ListedBackup, { skipped, copied, notes 
   else if (failure.code === 'object-missing' && !(await source.exists(key, signal)))
     notes.push(`${key}: was deleted in the source before it could be copied`);
   else if (failure.code !== 'object-archived' || backup === latestBackup(from.backups, now, run))
-    skipped.set(key, withAdvice(run, backup, failure, skipped));
+    skipped.set(key, adviseKeepingPredecessor(run, backup, failure, skipped));
   else if (isLastOfPredecessor(run, key)) skipped.set(key, predecessorFailure(run, failure));
   else notes.push(`${key}: is archived in the source, and was not copied`);
   return failure === undefined;
 }
 
 /** The usual advice is to delete a damaged backup. Without any of an earlier cluster, `latest` would no longer refuse. */
-function withAdvice(
+function adviseKeepingPredecessor(
   run: Run,
   { key, cluster }: ListedBackup,
   failure: Failure,
@@ -259,4 +258,33 @@ function isLastOfPredecessor(run: Run, key: string): boolean {
 
 function predecessorsInSource({ from, now, origin, accepted }: Run): readonly ListedBackup[] {
   return judge(from, { now, origin, accepted }).predecessors;
+}
+
+/**
+ * The marked backups of the destination that may have been repaired, and those that would otherwise be reported as a conflict. Earlier
+ * releases left the mark when they copied a backup again.
+ */
+function dueMarkedInCopy({ from, to, prefix }: Pick<CopyPlanning, 'from' | 'to' | 'prefix'>): Unusable[] {
+  const offered = new Set(from.backups.map(({ key }) => keyBelow(prefix, key)));
+  return to.unusable.filter(({ key, mark }) => mark && (mark.isStoredAgain || offered.has(key)));
+}
+
+/**
+ * Whether a backup that is damaged in the source no longer fails a copy: an earlier run has copied a later one of that cluster, and has
+ * reported this one. Nothing can repair it, and a run that fails until retention deletes it would hide every other failure.
+ */
+function isReportedDamage(planning: CopyPlanning, key: string, { code }: Failure): boolean {
+  const { to, prefix, now, origin } = planning;
+  if (code !== 'snapshot-unproven' && code !== 'not-a-backup') return false;
+  const copied = latestBackup(to.backups, now, { origin });
+  if (copied === undefined || copied.key <= keyBelow(prefix, key)) return false;
+  const isSameCluster = parseObjectKey(copied.key)?.clusterId === parseObjectKey(key)?.clusterId;
+  return isSameCluster && !hasOwnData(planning, key);
+}
+
+/** Whether a backup of the source has data that no later one has: it was restored since, or they have lost an engine. */
+function hasOwnData({ from, now, origin }: CopyPlanning, key: string): boolean {
+  if (from.sidecars.has(sidecarKey({ key, kind: 'keep' }))) return true;
+  const latest = latestBackup(from.backups, now, { origin });
+  return latest !== undefined && restoredSince(from, latest, [{ key }]).has(key);
 }

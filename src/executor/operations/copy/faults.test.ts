@@ -105,7 +105,7 @@ test('a snapshot that an interrupted run has left hides no later restore', async
   expect(await lastRestoredIn(to)).toBe(keys[1]);
 });
 
-test('one run brings an unconfirmed restore from the source that followed one from the copy', async () => {
+test('copies a pending restore record that is newer than the one in the copy', async () => {
   const { from, to, keys, copy, restore } = await restorable();
   await copy();
   await restore(to, 0);

@@ -3,7 +3,7 @@ import type { ListedBackup } from '../../../history/backup.ts';
 import { judge } from '../../../history/verdict.ts';
 import { futureBackups, mayBeRunning } from '../../repository/unusable.ts';
 import { keyBelow, type CopyPlanning } from './plan.ts';
-import type { Ends } from './sidecars.ts';
+import type { Ends } from './records.ts';
 import { words, type Words } from '../../../base/words.ts';
 import { sentences } from '../../../archive/backup-names.ts';
 

@@ -1,7 +1,6 @@
 import { posix } from 'node:path';
-import type { RetentionPolicy } from '../../../history/retention.ts';
+import { wantedInCopy, type RetentionPolicy } from '../../../history/retention.ts';
 import { timeOfRestore, type Past } from '../../../history/history.ts';
-import { wantedInCopy } from '../../../history/retention-copy.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { endOfAges, type Catalogue } from '../../repository/catalogue.ts';
 import { latestBackup, newestBackup } from '../../../history/latest.ts';
@@ -29,7 +28,7 @@ export function keyBelow(prefix: string, key: string): string {
  * The source without the claims of its manifests that the destination contradicts. A backup that the destination lacks, although it
  * has later ones, gets the time of the source's own clock: a backdated one must not take over the period of a real one.
  */
-export function withCredibleTimes(from: Catalogue, to: Catalogue, prefix: string): Catalogue {
+export function correctBackdatedTimes(from: Catalogue, to: Catalogue, prefix: string): Catalogue {
   const own = new Map(to.backups.map(({ key, stored }) => [key, stored]));
   const last = to.backups.reduce((time, { stored }) => Math.max(time, stored?.getTime() ?? 0), 0);
   const backups = from.backups.map((backup) => {

@@ -6,7 +6,7 @@ import { adoptOrphans } from '../../maintenance/adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from '../../maintenance/apply-plan.ts';
 import { missingPinFailure, PIN_MISSING } from '../../maintenance/missing-pins.ts';
 import { planFor, previewPlan, type CheckedPlan } from '../../maintenance/plan.ts';
-import { updateIndex } from '../../maintenance/update-index.ts';
+import { updateIndex } from '../../maintenance/plan-checks.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { endOfAges, type Catalogue } from '../../repository/catalogue.ts';
 import { latestBackup } from '../../../history/latest.ts';

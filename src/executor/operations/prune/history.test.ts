@@ -6,14 +6,13 @@ import { describeArchive, type BackupManifest } from '../../../archive/manifest.
 import { pack, snapshotFiles } from '../../../archive/testing/generate.ts';
 import { readState } from '../../../archive/testing/read-state.ts';
 import { runMaintenance, type MaintenanceResult } from '../../maintenance/maintenance.ts';
-import { formatIndex, parseIndex } from '../../repository/index-format.ts';
+import { formatIndex, parseIndex } from '../../repository/manifest-index.ts';
 import { listObjects } from '../../repository/listing.ts';
 import { LATEST, selectBackup, type BackupSelector } from '../../repository/select.ts';
 import { readSmall } from '../../repository/small-objects.ts';
 import { ago, backup, emptyStore, LOCATION, NOW, repositoryIn } from '../../testing/backups.ts';
 import { prune, type PruneResult } from './prune.ts';
-import { markRestored } from '../restore/mark-restored.ts';
-import { startRecord } from '../restore/records.ts';
+import { markRestored, startRecord } from '../restore/records.ts';
 
 const HOUR = 3_600_000;
 const PREFIX = clusterPrefix(LOCATION);

@@ -2,10 +2,10 @@ import { asFailure } from '../../../base/failure.ts';
 import type { RetentionPlan } from '../../../history/retention.ts';
 import { applyPlan, isOnlyProtected } from '../../maintenance/apply-plan.ts';
 import { planFor, type Planning } from '../../maintenance/plan.ts';
-import { recordPrune, sweepLeftovers } from '../../maintenance/prune-traces.ts';
-import { updateIndex } from '../../maintenance/update-index.ts';
+import { updateIndex } from '../../maintenance/plan-checks.ts';
 import { endOfAges } from '../../repository/catalogue.ts';
 import { words, type Words } from '../../../base/words.ts';
+import type { Repository } from '../../repository/repository.ts';
 
 /** What `prune` works with. */
 export interface PruneInput extends Omit<Planning, 'catalogue' | 'made'> {
@@ -43,4 +43,35 @@ export async function prune(input: PruneInput): Promise<PruneResult> {
   const abandoned = new Date(endOfAges(catalogue, input.now).getTime() - input.policy.abandonedAfter);
   notes.push(...(await sweepLeftovers(repository, abandoned, signal)));
   return { ...plan, delete: plan.delete.filter(({ key }) => deleted.has(key)), notes };
+}
+
+/**
+ * Records the backups that `prune` is about to delete. Never rejects: without a record they are only reported as vanished.
+ * @returns notes about a failure
+ */
+export async function recordPrune(
+  repository: Repository,
+  plan: RetentionPlan,
+  signal: AbortSignal,
+): Promise<Words[]> {
+  const keys = plan.delete.filter(({ newer }) => newer !== undefined).map(({ key }) => key);
+  try {
+    if (keys.length > 0) await repository.recordPrune(keys, signal);
+    return [];
+  } catch (error) {
+    return [
+      words`the deletions were not recorded, so monitoring may report them as a loss: ${asFailure(error).words}`,
+    ];
+  }
+}
+
+/**
+ * Deletes outdated indexes, and objects of `check` from before a time. Never rejects.
+ * @returns notes about a failure
+ */
+function sweepLeftovers(repository: Repository, before: Date, signal: AbortSignal): Promise<Words[]> {
+  return repository.deleteLeftovers(before, signal).then(
+    () => [],
+    (error: unknown) => [words`old indexes and objects of check were not deleted: ${asFailure(error).words}`],
+  );
 }

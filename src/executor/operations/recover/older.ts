@@ -41,7 +41,7 @@ export async function findMore(
   const folders = new Map<BackupFacts, Folder>();
   const failed: BackupFacts[] = [];
   const suspects = (): BackupFacts[] =>
-    beforeLosses([...pasts.values()].reduce(withChanges, changes)).filter((each) => !opened.has(each));
+    beforeLosses([...pasts.values()].reduce(mergeChanges, changes)).filter((each) => !opened.has(each));
   for (let [next] = suspects(); next !== undefined && opened.size < OLDER_TRIES; [next] = suspects()) {
     opened.add(next);
     log(`checking whether the older backup ${nameOf(next.key)} has more`);
@@ -79,7 +79,7 @@ export function unlessInterrupted(error: unknown): undefined {
 }
 
 /** Adds the changes that only an older backup records. */
-function withChanges(known: FolderChanges, { changes }: FolderPast): FolderChanges {
+function mergeChanges(known: FolderChanges, { changes }: FolderPast): FolderChanges {
   const merged = (kind: keyof FolderChanges): number[] => {
     const seen = new Set(known[kind]);
     return [...known[kind], ...changes[kind].filter((time) => !seen.has(time))];

@@ -67,7 +67,7 @@ export async function rehearse(input: RehearsalInput): Promise<RehearsalResult> 
   const failure = withKey(newest.key, newest.failure);
   return {
     rehearsal: { ...last.rehearsal, damaged: damaged.slice(0, TRIES).map(({ key }) => key) },
-    failure: last.failure === undefined ? withFallback(failure, last.rehearsal) : failure,
+    failure: last.failure === undefined ? offerOlderBackup(failure, last.rehearsal) : failure,
   };
 }
 
@@ -77,7 +77,7 @@ function describeFailure(failure: Failure): Words {
 }
 
 /** Adds the older backup that passed to the failure of the newest. */
-function withFallback(failure: Failure, { key, level }: Rehearsal): Failure {
+function offerOlderBackup(failure: Failure, { key, level }: Rehearsal): Failure {
   const older = nameToRestore(key);
   return failure.with({
     message: words`${failure.words}; the older backup ${older} reached level ${level}`,
@@ -119,7 +119,7 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
       ...found,
       ...(await examineSandbox(sandbox, { manifest, program, secret, namespace, signal })),
     };
-    found = withMigration(found, used);
+    found = addMigrationGap(found, used);
   } catch (error) {
     signal.throwIfAborted();
     failure = withKey(key, asFailure(error));
@@ -133,7 +133,7 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
 }
 
 /** A sandbox opens a backup with a disabled seal. The servers that have this configuration refuse it. */
-function withMigration(found: Partial<Rehearsal>, used: SandboxSettings): Partial<Rehearsal> {
+function addMigrationGap(found: Partial<Rehearsal>, used: SandboxSettings): Partial<Rehearsal> {
   const advice = disabledSealAdvice(used);
   if (advice === undefined) return found;
   const gap = `the servers' ${used.seal?.replacedBy ?? ''} seal: ${advice}`;

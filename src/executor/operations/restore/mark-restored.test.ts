@@ -7,7 +7,7 @@ import { planFor } from '../../maintenance/plan.ts';
 import { selectBackup } from '../../repository/select.ts';
 import { addBackup, ago, NOW, repositoryIn, snapshotsIn } from '../../testing/backups.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../../testing/copies.ts';
-import { markRestored } from './mark-restored.ts';
+import { markRestored } from './records.ts';
 import { prune } from '../prune/prune.ts';
 import { shortId } from '../../../archive/short-id.ts';
 

@@ -2,7 +2,7 @@ import type { RestoreStep } from '../../../api/restore.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
 import type { VerifiedArchive } from '../../../archive/archive.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
-import { isOfOperator } from '../../../history/retention-servers.ts';
+import { isOfOperator } from '../../../history/retention-holds.ts';
 import { isFromElsewhere } from '../../../history/addresses.ts';
 import type { SelectedBackup } from '../../repository/select.ts';
 import { words, flag, type Words } from '../../../base/words.ts';

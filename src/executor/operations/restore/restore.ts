@@ -16,7 +16,7 @@ import { describeMisfit, describeSteps } from '../../../archive/describe-fit.ts'
 import type { BackupFacts } from '../../../archive/facts.ts';
 import { fitOf, serverSideOf, type BackupSide } from '../../../archive/fit.ts';
 import { requireDescribed } from '../../../archive/manifest.ts';
-import { verifiedBytes } from '../../../archive/verified-bytes.ts';
+import { verifiedBytes } from '../../../archive/verify-stream.ts';
 import type { SelectedBackup } from '../../repository/select.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 import type { RestorePlan, RestoreTarget } from './plan.ts';

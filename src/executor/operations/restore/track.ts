@@ -1,13 +1,12 @@
-import { asFailure } from '../../../base/failure.ts';
+import { asFailure, type Failure } from '../../../base/failure.ts';
 import { mayBeApplied } from '../../../openbao/restore.ts';
-import type { RestoredCluster } from '../../../openbao/wait-until-restored.ts';
+import { STILL_SEALED, type RestoredCluster } from '../../../openbao/wait-until-restored.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { markRestored } from './mark-restored.ts';
+import { markRestored, startRecord, type Recording, type LastBackup } from './records.ts';
 import type { RestorePlan } from './plan.ts';
-import { startRecord, type Recording } from './records.ts';
 import { restoreBackup, type RestoreInput } from './restore.ts';
-import { withPossibleUndo, withUndo } from './undo-hint.ts';
-import { words, warning, type Words } from '../../../base/words.ts';
+import { words, warning, joinWords, type Words } from '../../../base/words.ts';
+import { backupName } from '../../../history/acceptance.ts';
 
 /** Milliseconds for each record. A signal does not stop it. */
 const RECORD_TIMEOUT = 20_000;
@@ -55,7 +54,7 @@ export async function restoreAndRecord(
     return await wait().catch((error: unknown) => {
       const failure = asFailure(input.signal.aborted ? input.signal.reason : error);
       outcome.applied = failure.code !== 'restore-dropped';
-      throw outcome.applied ? withUndo(failure, undo, recording?.replaced ?? {}, plan) : failure;
+      throw outcome.applied ? addUndoHint(failure, undo, recording?.replaced ?? {}, plan) : failure;
     });
   };
   try {
@@ -64,7 +63,7 @@ export async function restoreAndRecord(
     return { cluster, hasTakenOver: recording?.takesOver === true && cluster.verified };
   } catch (error) {
     outcome.applied ||= mayBeApplied(error) || input.signal.aborted;
-    throw mayBeApplied(error) ? withPossibleUndo(error, undo, plan) : error;
+    throw mayBeApplied(error) ? addPossibleUndoHint(error, undo, plan) : error;
   } finally {
     await recording?.end({ ...outcome, time: now() }, AbortSignal.timeout(RECORD_TIMEOUT));
   }
@@ -94,4 +93,46 @@ async function begin(
   }
   log(warning(words`the cluster's store has no record of this restore${cause}. ${BACK_UP_NOW}`));
   return undefined;
+}
+
+type Restored = Pick<RestorePlan, 'backup' | 'steps'>;
+
+const IF_SEALED =
+  'The undo needs unsealed servers. If they cannot be unsealed, initialize empty servers with the previous seal key, and restore there.';
+
+/**
+ * Adds how to undo a restore that OpenBao has accepted.
+ * @param command restores the pre-restore backup of this run, if it made one
+ */
+export function addUndoHint(
+  failure: Failure,
+  command: string | undefined,
+  last: LastBackup,
+  { backup, steps }: Restored,
+): Failure {
+  const replaced = `OpenBao has accepted the snapshot, so its data is replaced. ${howToUndo(command, last, backup.key)}`;
+  // Sealed servers are expected then, and the steps say how they are unsealed.
+  if (steps.kinds.length > 0) return appendHint(failure, replaced, '\n');
+  const isSealed = failure.reason === STILL_SEALED || failure.code === 'server-sealed';
+  return appendHint(failure, isSealed ? `${replaced}\n${IF_SEALED}` : replaced);
+}
+
+/** Adds how to undo a restore that OpenBao may have accepted. */
+function addPossibleUndoHint(failure: Failure, command: string | undefined, { backup }: Restored): Failure {
+  return appendHint(failure, howToUndo(command, {}, backup.key));
+}
+
+function howToUndo(command: string | undefined, { key, isStale }: LastBackup, restored: string): string {
+  if (command !== undefined) return `To undo: ${command}`;
+  if (key !== undefined && backupName(key) === backupName(restored))
+    return 'The replaced data was not backed up: the last backup is the one that was restored.';
+  if (key === undefined) return 'To undo: restore the last backup from before this restore';
+  return isStale === true
+    ? `The replaced data was not backed up: the last backup, ${key}, is from before an earlier restore.`
+    : `To undo: restore ${key}`;
+}
+
+function appendHint(failure: Failure, more: string, separator = ' '): Failure {
+  const hint = failure.hintWords === undefined ? more : joinWords([failure.hintWords, more], separator);
+  return failure.with({ hint, cause: failure });
 }

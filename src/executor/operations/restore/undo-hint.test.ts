@@ -3,7 +3,7 @@ import { Failure } from '../../../base/failure.ts';
 import { STILL_SEALED } from '../../../openbao/wait-until-restored.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
 import { startRecord } from './records.ts';
-import { withUndo } from './undo-hint.ts';
+import { addUndoHint } from './track.ts';
 
 const { signal } = new AbortController();
 const PLAN = { backup: { key: 'a/b/restored.snap' }, steps: { kinds: [], lines: [] } };
@@ -11,10 +11,10 @@ const unsettled = (state: string, reason?: string): Failure =>
   new Failure('restore-unsettled', `https://a: ${state}`, { reason });
 
 test('the undo says what to do if servers stay sealed', () => {
-  expect(withUndo(unsettled('is sealed', STILL_SEALED), 'undo', {}, PLAN).hint).toMatch(
+  expect(addUndoHint(unsettled('is sealed', STILL_SEALED), 'undo', {}, PLAN).hint).toMatch(
     /To undo: undo\n.*initialize empty servers/,
   );
-  expect(withUndo(unsettled('is a standby'), 'undo', {}, PLAN).hint).toMatch(/To undo: undo$/);
+  expect(addUndoHint(unsettled('is a standby'), 'undo', {}, PLAN).hint).toMatch(/To undo: undo$/);
 });
 
 test('a backup from before an earlier restore is not offered as the undo', async () => {
@@ -25,7 +25,7 @@ test('a backup from before an earlier restore is not offered as the undo', async
     const { replaced } = await startRecord(repositoryIn(store), { restored: 'restored', time: NOW }, signal, {
       clusterId,
     });
-    return withUndo(unsettled('is down'), undefined, replaced, PLAN).hint;
+    return addUndoHint(unsettled('is down'), undefined, replaced, PLAN).hint;
   };
   expect(await hint()).toContain(`To undo: restore ${saved.key}`);
   const second = await hint();
@@ -34,7 +34,7 @@ test('a backup from before an earlier restore is not offered as the undo', async
 });
 
 test('the backup that was just restored is not offered as the undo, even from another prefix', () => {
-  const { hint } = withUndo(
+  const { hint } = addUndoHint(
     unsettled('is down'),
     undefined,
     { key: 'a/b/restored.snap' },

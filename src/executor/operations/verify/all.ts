@@ -34,14 +34,14 @@ export async function verifyAll(repository: Repository, now: Date, reading: Read
   }
   for (const each of unusable.filter(({ backup }) => backup === undefined)) {
     if (mayBeRunning(each, now)) log(warning(`${each.key} has no manifest yet, and is not verified`));
-    else verdicts.push(await verdictWithoutReading(repository, each, signal));
+    else verdicts.push(await verdictFromListing(repository, each, signal));
   }
   verdicts.sort(byKey);
   return { verdicts, failure: failureOf(verdicts, repository, hider) };
 }
 
 /** A manifest without its snapshot is a lost backup, unless the listing saw a deletion that has ended since. */
-async function verdictWithoutReading(
+async function verdictFromListing(
   repository: Repository,
   { key, reason, failure }: Unusable,
   signal: AbortSignal,

@@ -1,7 +1,6 @@
 import { asFailure } from '../../../base/failure.ts';
-import { findingsAt, saysDamaged } from '../../repository/damage-marks.ts';
+import { findingsAt, saysDamaged, sidecarKey, type Sidecar } from '../../repository/sidecars.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { sidecarKey, type Sidecar } from '../../repository/sidecars.ts';
 
 /**
  * Marks a backup as damaged. An existing mark is renewed, so that its time is that of the last verification.
