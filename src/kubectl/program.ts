@@ -1,9 +1,11 @@
 import tab from '@bomb.sh/tab/commander';
 import { Command, CommanderError, Option } from 'commander';
 import { asFailure, Failure, FAILURES, labelOf, sentence } from '../base/failure.ts';
-import { highlight } from '../base/colour.ts';
+import { styleFor } from '../base/colour.ts';
+import { fitParagraph } from '../base/layout.ts';
+import { isAlarming, KUBERNETES, render, words, toned, type Words } from '../base/words.ts';
 import { HELP_LAYOUT, helpText } from '../base/help.ts';
-import { causesOf, isWarning, traceRequests } from '../base/verbose.ts';
+import { causesOf, traceRequests } from '../base/verbose.ts';
 import { backupCommand } from './commands/backup.ts';
 import { cardCommand } from './commands/card.ts';
 import { compareCommand } from './commands/compare.ts';
@@ -54,8 +56,8 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
   const signal = abortOnSignals(process);
   const { stdout, stderr } = process;
   let isQuiet = false;
-  const log = (line: string): void => {
-    if (!isQuiet || isWarning(line)) stderr.write(`${highlight(line, stderr)}\n`);
+  const log = (line: Words): void => {
+    if (!isQuiet || isAlarming(line)) stderr.write(`${renderFor(stderr, line)}\n`);
   };
   const debug = (line: string): void => {
     if (program.opts().verbose === true) log(`debug: ${line}`);
@@ -79,7 +81,7 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
     },
     output: (result, text) => {
       if (program.opts().output === 'json') print(JSON.stringify(result, undefined, 2));
-      else if (text !== undefined) print(highlight(text(), stdout));
+      else if (text !== undefined) print(renderFor(stdout, text()));
     },
   };
   addCommands(program, context);
@@ -92,13 +94,22 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
       process.exitCode = error.exitCode === 0 ? 0 : FAILURES.config.exit;
     } else {
       const failure = asFailure(signal.aborted ? signal.reason : error);
-      log(`${labelOf(failure)}: ${sentence(failure)}`);
+      const label = labelOf(failure);
+      log(words`${toned(label === 'error' ? 'bad' : 'warning', `${label}:`)} ${sentence(failure)}`);
       for (const line of causesOf(failure)) debug(line);
       process.exitCode = failure.exitCode;
     }
   } finally {
     access?.close();
   }
+}
+
+function renderFor(stream: NodeJS.WriteStream, text: Words): string {
+  return render(text, {
+    ...KUBERNETES,
+    style: styleFor(stream),
+    fit: stream.isTTY ? fitParagraph : undefined,
+  });
 }
 
 /** `--quiet` must not hide the facts of a question. */

@@ -6,6 +6,7 @@ import { Job } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { hasBackup } from '../../health/history.ts';
 import { jobFromCronJob } from '../../model/job-from-cron-job.ts';
+import { warning } from '../../base/words.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
 import { warnIfInterrupted } from '../jobs/interrupted.ts';
@@ -55,7 +56,7 @@ async function backUpNow(
 ): Promise<BackupResult> {
   const cronJob = await findAppliedCronJob(access, cluster);
   const unapplied = cluster.status?.conditions?.find(({ reason }) => reason === 'NotApplied');
-  if (unapplied !== undefined) log(`warning: ${unapplied.message}`);
+  if (unapplied !== undefined) log(warning(unapplied.message));
   const { name } = cluster.metadata;
   const job = await createStamped(jobFromCronJob(cronJob, `${name}-manual-${stampOf(new Date())}`), (named) =>
     access.client.create(Job, named, signal),

@@ -1,4 +1,5 @@
 import { Argument, Command, Option } from 'commander';
+import type { Words } from '../../base/words.ts';
 import type { Access } from '../connection/access.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
 
@@ -11,7 +12,7 @@ export interface Context extends Progress {
   /** Writes a line to stdout. */
   readonly print: (text: string) => void;
   /** Prints a result: as JSON with `--output json`, else its text, if it has one. */
-  readonly output: (result: unknown, text?: () => string) => void;
+  readonly output: (result: unknown, text?: () => Words) => void;
 }
 
 /** The optional name of the cluster. */

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { KubeClient } from '../../kube/client.ts';
 import type { Outcome } from '../../health/job-outcome.ts';
+import type { Words } from '../../base/words.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { changedCluster, forbidden, stateOf } from '../testing/states.ts';
@@ -30,13 +31,13 @@ test('an error is shown once: with the findings, or alone if there are none', ()
   ];
   const result = resultOf(outcomeOf({ findings, policy: 'the policy' }, failure));
   expect(result.exitCode).toBe(21);
-  const text = describeDoctorResult(result);
+  const text = String(describeDoctorResult(result));
   expect(text).toMatch(
     /^ok {6}OpenBao: login: works\nFAILED {2}store: write: s3:\/\/b: wrong key\n +Compare it.\n[^]*the policy$/,
   );
   expect(text.match(/wrong key/g)).toHaveLength(1);
   for (const report of [{}, undefined])
-    expect(describeDoctorResult(resultOf(outcomeOf(report, failure)))).toBe(
+    expect(String(describeDoctorResult(resultOf(outcomeOf(report, failure))))).toBe(
       'FAILED  s3://b: wrong key (store-login). Compare it.',
     );
 });
@@ -49,7 +50,7 @@ test('the latest backup of the status has to be in the bucket, if that may be li
     });
   for (const report of [listing('b', 'a'), listing('c'), {}])
     expect(resultOf(outcomeOf(report))).toMatchObject({ exitCode: 0, attention: [] });
-  expect(describeDoctorResult(resultOf(outcomeOf({ findings: [] })))).toContain('not compared');
+  expect(String(describeDoctorResult(resultOf(outcomeOf({ findings: [] }))))).toContain('not compared');
 });
 
 test('fails while the newest object in the bucket is unusable, whatever the status has', () => {
@@ -74,7 +75,7 @@ test('fails if the CronJob that it has tested differs from the spec', () => {
 test('a check without a report has not passed', () => {
   const result = resultOf({ ...outcomeOf(undefined), succeeded: true });
   expect(result.exitCode).not.toBe(0);
-  expect(describeDoctorResult(result)).toMatch(/^FAILED .*result is unknown/);
+  expect(String(describeDoctorResult(result))).toMatch(/^FAILED .*result is unknown/);
 });
 
 test('a requested listing that has failed is not waited for', () => {
@@ -99,7 +100,7 @@ test('fails without the seal key, and names a key that it may not read', () => {
   });
   const blind = resultOf(outcome, { sealKeys: 'forbidden' });
   expect(blind.exitCode).toBe(0);
-  expect(describeDoctorResult(blind)).toContain('Unchecked: the seal key');
+  expect(String(describeDoctorResult(blind))).toContain('Unchecked: the seal key');
 });
 
 test('keeps advice that has no command', () => {
@@ -114,7 +115,7 @@ async function request(outcome: Outcome, respond: () => Promise<unknown> = () =>
     patches.push(body),
     respond()
   );
-  const progress = { log: (line: string) => lines.push(line), signal: new AbortController().signal };
+  const progress = { log: (line: Words) => lines.push(String(line)), signal: new AbortController().signal };
   await requestListing({ client: { patch } as unknown as KubeClient }, cluster, outcome, progress);
   return { patches, lines };
 }

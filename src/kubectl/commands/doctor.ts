@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ReportedResult } from '../../api/report.ts';
-import { FAILURES, sentence } from '../../base/failure.ts';
+import { FAILURES } from '../../base/failure.ts';
 import { helpText } from '../../base/help.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -9,8 +9,10 @@ import { isFailing } from '../../health/copies.ts';
 import { problemOf, type Outcome } from '../../health/job-outcome.ts';
 import { LIST_BACKUPS } from '../../health/losses.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
+import { shownSpecOf } from '../../model/shown-spec.ts';
+import { warning, joinWords, type Words } from '../../base/words.ts';
 import type { Access } from '../connection/access.ts';
-import { sealKeyProblem } from '../diagnosis/advice-on-data.ts';
+import { sealKeyProblem } from '../../advice/on-seal-keys.ts';
 import { adviceOnBucket, contradictsStatus, missingBackup } from '../diagnosis/bucket.ts';
 import { adviceOnNotify } from '../diagnosis/notify.ts';
 import { overviewOf, type Unchecked } from '../diagnosis/overview.ts';
@@ -18,14 +20,11 @@ import { adviceSubject, type Advice } from '../diagnosis/subject.ts';
 import { checkJob, runForReport } from '../jobs/check.ts';
 import { checkCopies, type CopyCheck } from '../jobs/check-copies.ts';
 import { failureOf, type Progress } from '../jobs/wait-for-job.ts';
-import { describeAttention, describeUnchecked } from '../render/attention.ts';
-import { describeCheck } from '../render/check.ts';
-import { describeCopyCheck } from '../render/copies.ts';
-import { wrap } from '../render/text.ts';
+import { describeAttention, noteUnchecked } from '../render/attention.ts';
+import { describeCheck, describeCopyCheck, describeFailedCheck } from '../render/check.ts';
 import { readClusterState, type ClusterState } from '../state/cluster-state.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
 import { findAppliedCluster } from '../state/applied-cluster.ts';
-import { shownSpecOf } from '../../model/shown-spec.ts';
 import { clusterCommand, operatorNamespaceOption, type Context, type OperatorFlags } from './context.ts';
 
 /** The JSON output of `doctor`. */
@@ -167,7 +166,9 @@ export async function requestListing(
   } catch (error) {
     if (!isRefusal(error, 'Forbidden')) throw error;
     log(
-      `warning: you may not patch the OpenBaoCluster ${name}, so its status stays wrong until the operator's next listing.`,
+      warning(
+        `you may not patch the OpenBaoCluster ${name}, so its status stays wrong until the operator's next listing.`,
+      ),
     );
   }
 }
@@ -179,16 +180,19 @@ export function describeDoctorResult({
   copies = [],
   attention,
   unchecked,
-}: DoctorResult): string {
+}: DoctorResult): Words {
   const withoutFindings =
     failure === undefined
       ? 'Login and bucket were not tested: spec.backup is not set, or a Secret that it names is not usable.'
-      : `FAILED  ${sentence(failure)}`;
+      : describeFailedCheck(failure);
   const hasFindings = check !== undefined && (check.findings !== undefined || failure === undefined);
-  return [
-    ...(hasFindings ? describeCheck(check) : [withoutFindings]),
-    ...copies.flatMap(describeCopyCheck),
-    ...unchecked.flatMap((what) => ['', wrap(describeUnchecked(what), 11, 'Unchecked:')]),
-    ...describeAttention(attention),
-  ].join('\n');
+  return joinWords(
+    [
+      ...(hasFindings ? describeCheck(check) : [withoutFindings]),
+      ...copies.flatMap(describeCopyCheck),
+      ...unchecked.flatMap((what) => ['', noteUnchecked(what)]),
+      ...describeAttention(attention),
+    ],
+    '\n',
+  );
 }

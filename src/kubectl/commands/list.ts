@@ -1,22 +1,24 @@
 import type { Command } from 'commander';
-import { backupTable } from '../../api/backup-rows.ts';
+import { backupListing } from '../../api/backup-rows.ts';
 import { helpText } from '../../base/help.ts';
+import { joinWords, note, type Words } from '../../base/words.ts';
 import { listBackups, withMissingLatest, type BackupList } from '../jobs/list.ts';
 import { copyOption, type CopyFlag } from '../jobs/use-copy.ts';
-import { printable, wrap } from '../render/text.ts';
+import { printable } from '../render/text.ts';
 import { findAppliedCluster } from '../state/applied-cluster.ts';
 import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
 import { clusterCommand, type Context } from './context.ts';
 
 /** `kubectl openbao list`. */
-export function listCommand({ connect, output, log, signal }: Context): Command {
+export function listCommand({ connect, output, process, log, signal }: Context): Command {
   return clusterCommand('list', 'list all backups in the bucket')
     .addOption(asOfOption())
     .addOption(copyOption())
     .addHelpText(
       'after',
       helpText({
-        details: 'Runs a temporary Job, which reads the bucket. Wherever a key is taken, the ID works too.',
+        details:
+          'Runs a temporary Job, which reads the bucket. Other commands take a backup by its ID. A terminal shows only that; a pipe and --output json also have the full name.',
         examples: [
           { comment: 'List the backups of the cluster bao', command: 'kubectl openbao list bao' },
           { comment: 'List them as JSON', command: 'kubectl openbao list -q -o json' },
@@ -29,13 +31,12 @@ export function listCommand({ connect, output, log, signal }: Context): Command 
       const cluster = await findAppliedCluster(access, name, { log, signal });
       const listed = await listBackups(access, cluster, { log, signal, copy: options.copy }, flags);
       const list = (options.copy ?? options.asOf) === undefined ? withMissingLatest(listed, cluster) : listed;
-      output(list, () => describeList(list));
+      output(list, () => describeList(list, process.stdout.isTTY));
     });
 }
 
-function describeList({ backups, notes }: BackupList): string {
-  return [
-    backups.length === 0 ? 'The bucket has no backup of this cluster.' : backupTable(backups),
-    ...notes.map((note) => wrap(printable(note), 6, 'note:')),
-  ].join('\n');
+function describeList({ backups, notes }: BackupList, isTerminal: boolean): Words {
+  const rows =
+    backups.length === 0 ? 'The bucket has no backup of this cluster.' : backupListing(backups, isTerminal);
+  return joinWords([rows, ...notes.map((text) => note(printable(text)))], '\n');
 }

@@ -138,7 +138,7 @@ export async function collectReport(input: ReportInput): Promise<Record<string, 
   redactor.learn([cluster, objects, operator]);
   const overview = overviewOf(await readClusterState(access, cluster, { operatorNamespace, now }));
   const files = [
-    ['status.txt', redactor.text(describeCluster(overview, now))],
+    ['status.txt', redactor.text(String(describeCluster(overview, now)))],
     ['versions.json', redactor.json({ plugin: version, kubernetes })],
     ['openbaocluster.json', redactor.json(cluster)],
     ...objects.map(([kind, items]) => [`${kind}.json`, redactor.json(items)]),

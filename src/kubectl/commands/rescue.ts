@@ -48,6 +48,7 @@ export function rescueCommand({ connect, output, process, log, signal }: Context
       const ctx: RescueContext = {
         ...{ client: access.client, namespace: access.namespace, log, signal, sleep },
         now: () => new Date(),
+        isTerminal: process.stderr.isTTY,
         servers: serversThrough(kubectlExec(access), signal),
         confirm: () => (options.yes === true ? Promise.resolve() : confirm(QUESTION, process, signal)),
       };

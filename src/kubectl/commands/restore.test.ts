@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { BackupMade } from '../../health/history.ts';
+import type { Words } from '../../base/words.ts';
 import { chooseBackup, requireNotDiscarded } from '../state/choose-backup.ts';
 import { describeRestore } from '../render/restore.ts';
 import { requireLogin, untilRestored } from './restore.ts';
@@ -251,7 +252,7 @@ test('Ctrl-C says that the restore continues, and how to cancel it', async () =>
   const restore = { metadata: { name: 'undo' }, status: { phase: 'Pending' } };
   const access = { client: { get: () => Promise.resolve(restore) }, typed: ['--namespace=prod'] };
   const waiting = untilRestored(access as never, restore as never, {
-    log: (line) => lines.push(line),
+    log: (line: Words) => lines.push(String(line)),
     signal: stop.signal,
   });
   stop.abort(new Error('stopped'));

@@ -12,7 +12,7 @@ interface StatusFlags extends OperatorFlags {
 }
 
 /** `kubectl openbao status`. */
-export function statusCommand({ connect, output }: Context): Command {
+export function statusCommand({ connect, output, process }: Context): Command {
   return clusterCommand('status', 'show members, seal, backups, and what needs attention')
     .option('-A, --all-namespaces', 'list the clusters of all namespaces')
     .addOption(operatorNamespaceOption())
@@ -20,7 +20,7 @@ export function statusCommand({ connect, output }: Context): Command {
       'after',
       helpText({
         details:
-          'Changes nothing. Also checks the Secret of the seal key and whether the operator runs, if you may read them. With --output json and without CLUSTER it prints a list. It cannot see a deleted secret or a leaked key: docs/outage/disasters.md has the commands for those.',
+          'Changes nothing. Also checks the Secret of the seal key and whether the operator runs, if you may read them. With --output json and without CLUSTER it prints a list. It cannot see a deleted secret or a leaked seal key: docs/outage/disasters.md has the commands for those.',
         examples: [
           { comment: 'Show the cluster of this namespace', command: 'kubectl openbao status' },
           { comment: 'List all clusters as JSON', command: 'kubectl openbao status -A -o json' },
@@ -40,7 +40,7 @@ export function statusCommand({ connect, output }: Context): Command {
         if (first === undefined) return describeEmpty(namespace);
         return overviews.length === 1
           ? describeCluster(first, now)
-          : describeClusters(overviews, now, access.typed);
+          : describeClusters(overviews, now, access.typed, process.stdout.isTTY);
       });
     });
 }

@@ -1,3 +1,4 @@
+import { warning } from '../../base/words.ts';
 import type { Progress } from './wait-for-job.ts';
 
 /**
@@ -12,7 +13,7 @@ export async function warnIfInterrupted<T>(
   try {
     return await waiting;
   } catch (error) {
-    if (signal.aborted) log(`warning: stopped waiting, but ${what}`);
+    if (signal.aborted) log(warning(`stopped waiting, but ${what}`));
     throw error;
   }
 }

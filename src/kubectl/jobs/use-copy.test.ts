@@ -71,7 +71,7 @@ test('a restore from a copy needs no backup in the first store, but refuses an u
 test('status and doctor report a failing copy with its fix', () => {
   const copies = [{ name: 'offsite', target: 'gcs://far', reason: 'CopyFailed', message: 'no response' }];
   const state = stateOf('prod', { cluster: changedCluster({ backup: { copies } } satisfies ClusterStatus) });
-  const text = describeCluster(overviewOf(state), state.now);
+  const text = String(describeCluster(overviewOf(state), state.now));
   expect(text).toMatch(
     /needs attention[^]*Copies +offsite: no backup yet, CopyFailed[^]*no response[^]*job prod-copy-offsite/,
   );
@@ -80,7 +80,7 @@ test('status and doctor report a failing copy with its fix', () => {
   const passed = { succeeded: true, report: { findings: [] } } as unknown as Outcome;
   const result = doctorResult(state, passed, [], checks);
   expect(result.exitCode).toBe(21);
-  expect(describeDoctorResult(result)).toContain('Copy offsite:\nFAILED  wrong key');
+  expect(String(describeDoctorResult(result))).toContain('Copy offsite:\nFAILED  wrong key');
 });
 
 test('a report has no password of a copy, neither from the spec nor from the annotation of its pod', () => {

@@ -2,6 +2,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import { Job, Pod } from '../../kube/kinds.ts';
 import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
 import type { Given } from '../../simulation/kubernetes/api-server.ts';
+import type { Words } from '../../base/words.ts';
 import { untilRuns } from './wait-for-job.ts';
 
 afterEach(() => void jest.restoreAllMocks());
@@ -38,7 +39,7 @@ async function waitBehind(component: string, metadata = {}, phase = 'Running'): 
   };
   const stop = new AbortController();
   const wait = {
-    log: (line: string) => stop.abort(new Error(line)),
+    log: (line: Words) => stop.abort(new Error(String(line))),
     signal: stop.signal,
     startTimeout: 120_000,
   };

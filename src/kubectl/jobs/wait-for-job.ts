@@ -5,6 +5,7 @@ import { Job, Pod } from '../../kube/kinds.ts';
 import type { Ref, Stored } from '../../kube/object.ts';
 import { outcomeOf, podOf, problemOf, type Outcome } from '../../health/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
+import type { Words } from '../../base/words.ts';
 import type { Access } from '../connection/access.ts';
 import { CoreEvent, listIfAllowed } from '../state/if-allowed.ts';
 import { findBlocker } from './blocking-pod.ts';
@@ -16,7 +17,7 @@ const NORMAL_START = 15_000;
 
 /** Progress output and cancellation of a long command. */
 export interface Progress {
-  readonly log: (line: string) => void;
+  readonly log: (line: Words) => void;
   readonly signal: AbortSignal;
 }
 

@@ -11,6 +11,7 @@ import { unobeyedIn, variableIn, type Variable } from '../../openbao/environment
 import type { ClientOptions } from '../../openbao/route.ts';
 import { verifyToken } from '../../openbao/token.ts';
 import { OpenBaoNode } from '../../openbao/node.ts';
+import { warning, type Words } from '../../base/words.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { forwardTo, type Endpoint } from './port-forward.ts';
 
@@ -24,7 +25,7 @@ export type Login = (endpoint: Endpoint) => Promise<string>;
 /** What a session gets from its command. */
 export interface LiveInput {
   readonly env: NodeJS.ProcessEnv;
-  readonly log: (line: string) => void;
+  readonly log: (line: Words) => void;
   readonly signal: AbortSignal;
   /** For a user without a token: finds a login to the cluster's own servers, if there is one. */
   readonly findLogin?: () => Promise<Login | undefined>;
@@ -41,7 +42,7 @@ export async function withLiveServer<T>(
   work: (live: LiveServer) => Promise<T>,
 ): Promise<T> {
   const { env, log, signal } = input;
-  const warn: Warn = (line) => log(`warning: ${line}`);
+  const warn = (line: Words): void => log(warning(line));
   for (const line of unobeyedIn(env)) warn(line);
   const namespace = namespaceIn(env);
   const { given, token, source } = serverIn(env, isExternal(cluster), warn);

@@ -1,15 +1,16 @@
+import { words, toned, paragraph, type Words } from '../../base/words.ts';
+import type { WordedAdvice as Advice } from '../../advice/advice.ts';
 import type { Unchecked } from '../diagnosis/overview.ts';
-import type { Advice } from '../diagnosis/subject.ts';
 import { breakCommand, printable, wrap } from './text.ts';
 
 /** The section "What needs attention": numbered problems, each with commands to copy. Empty without any. */
-export function describeAttention(attention: readonly Advice[]): string[] {
+export function describeAttention(attention: readonly Advice[]): Words[] {
   const items = attention.flatMap(({ says, commands }, index) => [
     '',
     wrap(printable(says), 3, `${index + 1}.`),
     ...commands.map((command) => breakCommand(command, '     ')),
   ]);
-  return items.length === 0 ? [] : ['', 'What needs attention', ...items];
+  return items.length === 0 ? [] : ['', toned('bad', 'What needs attention'), ...items];
 }
 
 /** Hints as rows of the status, whose labels have this width. */
@@ -18,6 +19,11 @@ export function describeHints(hints: readonly Advice[], indent: number): string[
     wrap(printable(says), indent, 'Note'),
     ...commands.map((command) => breakCommand(command, ' '.repeat(indent + 2))),
   ]);
+}
+
+/** A note on a skipped check, below a table or the findings of `doctor`. */
+export function noteUnchecked(what: Unchecked): Words {
+  return paragraph(words`${toned('warning', 'Unchecked:')} `, describeUnchecked(what));
 }
 
 /** Names a check that was skipped, and why. */

@@ -11,6 +11,9 @@ const LABEL = 12;
 /** Lines that a sheet of paper has. */
 const PAGE = 66;
 
+/** A line of a labelled part; undefined is left out. */
+type Line = string | { readonly command: string } | undefined;
+
 /** The card as one page of text, with commands that can be copied. */
 export function describeCard(card: Card, now: Date): string {
   const spaced = linesOf(card, now, ['']).join('\n');
@@ -20,13 +23,13 @@ export function describeCard(card: Card, now: Date): string {
 /** @param gap the blank lines that a full page does without */
 function linesOf(card: Card, now: Date, gap: readonly string[]): string[] {
   const { cluster, namespace, clusterId, target, backup, images, rehearsal } = card;
-  const part = (label: string, ...lines: readonly (string | undefined)[]): string[] =>
+  const part = (label: string, ...lines: readonly Line[]): string[] =>
     lines
       .filter((line) => line !== undefined)
       .map((line, at) =>
-        line.startsWith('kubectl ')
-          ? breakCommand(line, ' '.repeat(LABEL))
-          : wrap(line, LABEL, at === 0 ? label : ''),
+        typeof line === 'string'
+          ? wrap(line, LABEL, at === 0 ? label : '')
+          : breakCommand(line.command, ' '.repeat(LABEL)),
       );
   const olderKeys = olderKeysIn(card);
   const doubt =
@@ -81,7 +84,7 @@ function minuteOf(time: string): string {
   return `${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 }
 
-function sealIn({ seal, namespace, cluster }: Card): (string | undefined)[] {
+function sealIn({ seal, namespace, cluster }: Card): Line[] {
   const { type, keyId, sha256, secret } = seal;
   if (type === 'shamir') return ['Shamir. Keep enough unseal keys elsewhere: a restore needs them.'];
   const id = keyId === undefined ? '' : `, key ID ${keyId}`;
@@ -105,7 +108,7 @@ function sealIn({ seal, namespace, cluster }: Card): (string | undefined)[] {
     sha256 === undefined ? `static${id}` : `static${id}, SHA-256`,
     sha256,
     'The key is not on this card. Keep the key file elsewhere:',
-    `kubectl openbao seal-key save ${cluster} -n ${namespace} --file=…`,
+    { command: `kubectl openbao seal-key save ${cluster} -n ${namespace} --file=…` },
   ];
 }
 

@@ -1,12 +1,24 @@
 import { describePolicies, describeProtection } from '../../api/describe-protection.ts';
 import type { Inventory, ReportedResult } from '../../api/report.ts';
 import { describeWouldDelete } from '../../api/would-delete.ts';
+import { sentence } from '../../base/failure.ts';
+import { words, toned, paragraph, type Words } from '../../base/words.ts';
+import type { CopyCheck } from '../jobs/check-copies.ts';
 import { printable } from './text.ts';
 
+const OK = words`${toned('good', 'ok')}      `;
+const WARN = words`${toned('warning', 'warn')}    `;
+const FAILED = words`${toned('bad', 'FAILED')}  `;
+
+/** The line of `doctor` about a Job that has failed without findings. */
+export function describeFailedCheck(failure: NonNullable<CopyCheck['failure']>): Words {
+  return words`${FAILED}${sentence(failure)}`;
+}
+
 /** Formats the report of `backup-executor check`: its findings, the backups in the bucket, its protection, and policies. */
-export function describeCheck(report: ReportedResult): string[] {
+export function describeCheck(report: ReportedResult): Words[] {
   return [
-    ...findingsIn(report).map(printable),
+    ...findingsIn(report),
     ...inventoryIn(report.inventory),
     ...describeWouldDelete(report.wouldDelete).map(printable),
     ...describeProtection(report.protection).map(printable),
@@ -14,14 +26,16 @@ export function describeCheck(report: ReportedResult): string[] {
   ];
 }
 
-function findingsIn({ findings = [], failure }: ReportedResult): string[] {
+function findingsIn({ findings = [], failure }: ReportedResult): Words[] {
   // Older executors report only the hint of the first required check that failed.
   const worst = findings.find(({ ok, optional }) => !ok && !optional);
   return findings.flatMap((finding) => {
     const { what, ok, optional, says, hint = finding === worst ? failure?.hint : undefined } = finding;
+    const label = ok ? OK : optional ? WARN : FAILED;
     return [
-      `${ok ? 'ok    ' : optional ? 'warn  ' : 'FAILED'}  ${what}: ${says}`,
-      ...(hint === undefined ? [] : [`        ${hint}`]),
+      paragraph(label, printable(`${what}: ${says}`)),
+      // Not wrapped: it may have a command.
+      ...(hint === undefined ? [] : [`        ${printable(hint)}`]),
     ];
   });
 }
@@ -42,4 +56,16 @@ function inventoryIn(inventory: Inventory | undefined): string[] {
           `${predecessor.count} are of an earlier cluster with this name, the newest is ${predecessor.newest}.`,
         ]),
   ];
+}
+
+/** The lines of `doctor` about one copy. Those about OpenBao would repeat the check of the first store, and a copy may be archived. */
+export function describeCopyCheck({ name, check, failure }: CopyCheck): Words[] {
+  const findings = check?.findings?.filter(
+    ({ side, check: what, code }) => side !== 'server' && what !== 'class' && code !== 'object-archived',
+  );
+  const lines =
+    check && findings
+      ? describeCheck({ ...check, findings })
+      : [failure ? describeFailedCheck(failure) : toned('good', 'ok')];
+  return ['', `Copy ${name}:`, ...lines];
 }

@@ -1,38 +1,63 @@
+import { listing, table, WIDTH, wrap } from '../../base/layout.ts';
+import { joinWords, toned, type Words } from '../../base/words.ts';
 import { flagsTo } from '../connection/access.ts';
 import type { Overview } from '../diagnosis/overview.ts';
-import { describeUnchecked } from './attention.ts';
-import { ageOf, table, wrap } from './text.ts';
+import { noteUnchecked } from './attention.ts';
+import { ageOf } from './text.ts';
 
-/** Formats clusters as a table. `typed` are the flags for a suggested command. */
+const HEADING = ['NAMESPACE', 'NAME', 'READY', 'VERSION', 'BACKUP', 'STATE'];
+
+type Row = readonly [
+  namespace: string,
+  name: string,
+  ready: string,
+  version: string,
+  backup: string,
+  state: string,
+];
+
+/**
+ * Formats clusters as a table. On a terminal, names that are too long for it get lines of their own.
+ * @param typed the flags for a suggested command
+ */
 export function describeClusters(
   overviews: readonly Overview[],
   now: Date,
   typed: readonly string[] = [],
-): string {
-  const readyIn = ({ servers, members, wanted, unseen }: Overview): string =>
-    servers
-      ? (servers.unsealed ?? '?')
-      : `${unseen.includes('pods') ? '?' : members.filter(({ ready }) => ready).length}/${Math.max(wanted, members.length)}`;
-  const rows = overviews.map((overview) => {
-    const { namespace, name, version, backups, state } = overview;
-    return [
-      namespace,
-      name,
-      readyIn(overview),
-      version ?? '-',
-      backups?.latest === undefined ? 'none' : ageOf(backups.latest.time, now),
-      state,
-    ];
-  });
-  const heads = ['NAMESPACE', 'NAME', 'READY', 'VERSION', 'BACKUP', 'STATE'];
+  isTerminal = false,
+): Words {
+  const rows = overviews.map((overview) => rowOf(overview, now));
+  const isTooWide = table([HEADING, ...rows])
+    .split('\n')
+    .some(({ length }) => length > WIDTH);
   const unhealthy = overviews.find(({ state }) => state === 'needs attention');
-  const { name = '', namespace = '' } = unhealthy ?? {};
-  const more =
-    unhealthy && `What to do: kubectl openbao status ${name} ${flagsTo(namespace, typed).join(' ')}`;
-  const unchecked = [...new Set(overviews.flatMap((overview) => overview.unchecked))];
   const notes = [
-    ...unchecked.map((what) => wrap(describeUnchecked(what), 11, 'Unchecked:')),
-    ...(more === undefined ? [] : [more]),
+    ...[...new Set(overviews.flatMap(({ unchecked }) => unchecked))].map(noteUnchecked),
+    ...(unhealthy
+      ? [
+          `What to do: kubectl openbao status ${unhealthy.name} ${flagsTo(unhealthy.namespace, typed).join(' ')}`,
+        ]
+      : []),
   ];
-  return [table([heads, ...rows]), ...(notes.length === 0 ? [] : ['', ...notes])].join('\n');
+  const lines = isTerminal && isTooWide ? rows.flatMap(linesOf) : [listing([HEADING, ...rows], isTerminal)];
+  return joinWords([...lines, ...(notes.length === 0 ? [] : ['', ...notes])], '\n');
+}
+
+function rowOf(overview: Overview, now: Date): Row {
+  const { namespace, name, version = '-', backups, state } = overview;
+  const backup = backups?.latest === undefined ? 'none' : ageOf(backups.latest.time, now);
+  return [namespace, name, readyIn(overview), version, backup, state];
+}
+
+function readyIn({ servers, members, wanted, unseen }: Overview): string {
+  if (servers) return servers.unsealed ?? '?';
+  const ready = unseen.includes('pods') ? '?' : members.filter((member) => member.ready).length;
+  return `${ready}/${Math.max(wanted, members.length)}`;
+}
+
+function linesOf([namespace, name, ready, version, backup, state]: Row): Words[] {
+  return [
+    toned('heading', wrap(`${name} in the namespace ${namespace}`, 0)),
+    wrap(`${state}; ready: ${ready}, version: ${version}, backup: ${backup}`, 2),
+  ];
 }

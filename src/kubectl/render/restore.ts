@@ -2,7 +2,7 @@ import { choiceAnnotation } from '../../api/cluster/init-from.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { formatBytes } from '../../base/units.ts';
 import type { Stored } from '../../kube/object.ts';
-import { pendingInit } from '../diagnosis/advice-on-init.ts';
+import { pendingInit } from '../../advice/on-init.ts';
 import { hasOtherData, warningsAbout, type SelectedBackup } from '../state/choose-backup.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
 import { ageOf, wrap } from './text.ts';

@@ -15,7 +15,7 @@ const FROM_FILE = 'kubectl openbao seal-key load FILE --for=prod';
 
 function shown(name: string, more?: Partial<ClusterState>): string {
   const given = stateOf(name, more);
-  return describeCluster(overviewOf(given), given.now);
+  return String(describeCluster(overviewOf(given), given.now));
 }
 
 test('a healthy cluster', () => {
@@ -26,7 +26,7 @@ test('a healthy cluster', () => {
         '',
         'Members   3 of 3 ready, OpenBao 2.4.0, leader prod-0',
         'Seal      static, unsealed',
-        'Backups   latest \\d+ min ago: verified, manual, 26.2 kB',
+        'Backups   latest \\d+ min ago: verified, manual, 26.2 kB, ID [a-z]{8}',
         '          prod/prod/\\S+.snap',
         '          next in \\d h \\(2026-12-21 03:00 UTC\\)',
         '          1 stored \\(26.2 kB\\) in s3://openbao-backups at https://stores.svc$',
@@ -181,7 +181,7 @@ test('a deleted seal key is noticed before the operator reports it, and one that
   kube.forbid(Secret, 'get');
   const blind = await read();
   expect(blind).toMatchObject({ state: 'healthy', unchecked: ['sealKey'] });
-  for (const text of [describeCluster(blind, now), describeClusters([blind, blind], now)])
+  for (const text of [String(describeCluster(blind, now)), String(describeClusters([blind, blind], now))])
     expect(text).toMatch(/^Unchecked:? the seal key: you may not read its Secret$/m);
 });
 
@@ -316,10 +316,25 @@ test('commands lead to the selected cluster', () => {
 
 test('several clusters are a table, with the command for details', () => {
   const overviews = Object.keys(RECORDED).map((name): Overview => overviewOf(stateOf(name)));
-  const text = describeClusters(overviews, stateOf('prod').now);
+  const text = String(describeClusters(overviews, stateOf('prod').now));
   expect(text).toMatch(/^NAMESPACE +NAME +READY +VERSION +BACKUP +STATE\n/);
   expect(text).toMatch(/prod +prod +3\/3 +2\.4\.0 +\d+ min +healthy\n/);
   expect(text).toContain('What to do: kubectl openbao status stuck --namespace=prod');
+});
+
+test('on a terminal, clusters with long names fit 80 columns; in a pipe they stay a table', () => {
+  const { now } = stateOf('prod');
+  const short = overviewOf(stateOf('prod'));
+  const long = { ...short, namespace: 'n'.repeat(63), name: 'c'.repeat(40) };
+  const shownOn = (isTerminal: boolean, ...overviews: Overview[]): string =>
+    String(describeClusters(overviews, now, [], isTerminal));
+  expect(shownOn(true, short, short)).toBe(shownOn(false, short, short));
+  expect(shownOn(false, short, long)).toMatch(/^n{63} +c{40} +3\/3 +2\.4\.0 +\d+ min +healthy$/m);
+  const text = shownOn(true, short, long);
+  expect(text).toMatch(
+    /c{40} in the namespace\nn{63}\n {2}healthy; ready: 3\/3, version: 2\.4\.0, backup: \d+ min/,
+  );
+  expect(text.split('\n').filter(({ length }) => length > 80)).toEqual([]);
 });
 
 test('commands lead to the namespace of each cluster where those of all are shown', async () => {
@@ -337,7 +352,7 @@ test('commands lead to the namespace of each cluster where those of all are show
   );
   expect(command).toBe('kubectl describe pod stuck-0 --context=east --namespace=prod');
   const overviews = ['prod', 'stuck'].map((name) => overviewOf(stateOf(name)));
-  expect(describeClusters(overviews, stateOf('prod').now, access.typed)).toContain(
+  expect(String(describeClusters(overviews, stateOf('prod').now, access.typed))).toContain(
     'What to do: kubectl openbao status stuck --context=east --namespace=prod',
   );
 });

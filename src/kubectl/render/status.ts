@@ -2,15 +2,17 @@ import { formatBytes } from '../../base/units.ts';
 import { describeEarlierTarget } from '../../health/earlier-targets.ts';
 import { describeSealKeys } from '../../seal-keys/needed.ts';
 import { absenceOf } from '../../model/members.ts';
+import { isFailing, type CopyStatus } from '../../health/copies.ts';
+import { shortId } from '../../archive/short-id.ts';
+import { joinWords, type Words } from '../../base/words.ts';
 import type { Backups, Overview, ShownMember } from '../diagnosis/overview.ts';
 import { describeAttention, describeHints, describeUnchecked } from './attention.ts';
-import { copiesIn } from './copies.ts';
 import { ageOf, printable, wrap } from './text.ts';
 
 /** Width of the label column. */
 const LABEL = 10;
 
-const DISASTERS = 'Lost secrets, a leaked key and other disasters: docs/outage/disasters.md';
+const DISASTERS = 'Lost secrets, a leaked seal key and other disasters: docs/outage/disasters.md';
 
 const STALE: Readonly<Record<NonNullable<Overview['stale']>, string>> = {
   OperatorDown: 'stale: the operator is down',
@@ -20,29 +22,32 @@ const STALE: Readonly<Record<NonNullable<Overview['stale']>, string>> = {
 };
 
 /** Formats the status of a cluster for a terminal. */
-export function describeCluster(overview: Overview, now: Date): string {
+export function describeCluster(overview: Overview, now: Date): Words {
   const { name, namespace, state, attention, unseen, unchecked, stale } = overview;
   const part = (label: string, lines: readonly string[]): string[] =>
     lines.map((line, index) => wrap(printable(line), LABEL, index === 0 ? label : ''));
-  return [
-    `${name} in the namespace ${namespace}: ${state}`,
-    '',
-    ...part('Status', stale === undefined ? [] : [STALE[stale]]),
-    ...(overview.servers
-      ? part('Servers', serversIn(overview, overview.servers))
-      : [...part('Members', membersIn(overview)), ...part('Seal', [sealIn(overview)])]),
-    ...part('TLS', certificateIn(overview, now)),
-    ...part('Backups', backupsIn(overview.backups, now)),
-    ...part('Copies', copiesIn(overview.backups?.copies ?? [], now)),
-    ...part('Rehearsal', rehearsalIn(overview.backups?.rehearsal, now)),
-    ...part('Upgrade', upgradeIn(overview, now)),
-    ...part('Restore', restoreIn(overview, now)),
-    ...(unseen.length === 0 ? [] : part('Not shown', [`you may not list ${unseen.join(' and ')}`])),
-    ...part('Unchecked', unchecked.map(describeUnchecked)),
-    ...describeHints(overview.hints, LABEL),
-    ...describeAttention(attention),
-    ...(attention.length === 0 ? [] : ['', DISASTERS]),
-  ].join('\n');
+  return joinWords(
+    [
+      `${name} in the namespace ${namespace}: ${state}`,
+      '',
+      ...part('Status', stale === undefined ? [] : [STALE[stale]]),
+      ...(overview.servers
+        ? part('Servers', serversIn(overview, overview.servers))
+        : [...part('Members', membersIn(overview)), ...part('Seal', [sealIn(overview)])]),
+      ...part('TLS', certificateIn(overview, now)),
+      ...part('Backups', backupsIn(overview.backups, now)),
+      ...part('Copies', copiesIn(overview.backups?.copies ?? [], now)),
+      ...part('Rehearsal', rehearsalIn(overview.backups?.rehearsal, now)),
+      ...part('Upgrade', upgradeIn(overview, now)),
+      ...part('Restore', restoreIn(overview, now)),
+      ...(unseen.length === 0 ? [] : part('Not shown', [`you may not list ${unseen.join(' and ')}`])),
+      ...part('Unchecked', unchecked.map(describeUnchecked)),
+      ...describeHints(overview.hints, LABEL),
+      ...describeAttention(attention),
+      ...(attention.length === 0 ? [] : ['', DISASTERS]),
+    ],
+    '\n',
+  );
 }
 
 function serversIn(
@@ -138,7 +143,7 @@ function backupsIn(backups: Backups | undefined, now: Date): string[] {
     ...(latest === undefined
       ? [backups.unusable ? 'no verified backup' : 'no verified backup yet']
       : [
-          `latest ${ageOf(latest.time, now)} ago: verified, ${latest.kind}, ${formatBytes(latest.bytes)}`,
+          `latest ${ageOf(latest.time, now)} ago: verified, ${latest.kind}, ${formatBytes(latest.bytes)}, ID ${shortId(latest.key)}`,
           latest.key,
         ]),
     scheduleIn(backups, now),
@@ -199,4 +204,15 @@ function restoreIn({ restore }: Overview, now: Date): string[] {
   // A failed restore is not listed under "What needs attention", so its cause is shown here.
   const lines = [`${restore.name}: ${phase}${since}`, key, phase === 'Failed' ? message : undefined];
   return lines.filter((line) => line !== undefined);
+}
+
+function copiesIn(copies: readonly CopyStatus[], now: Date): string[] {
+  return copies.flatMap(({ name, target, reason, latest, count, bytes = 0, dueSince }) => {
+    const has = latest === undefined ? 'no backup yet' : `latest backup is ${ageOf(latest.time, now)} old`;
+    const state = isFailing(reason) ? reason : dueSince && 'copying';
+    return [
+      `${name}: ${[has, state].filter(Boolean).join(', ')}`,
+      count ? `${count} stored (${formatBytes(bytes)}) in ${target}` : `in ${target}`,
+    ];
+  });
 }

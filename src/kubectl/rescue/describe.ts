@@ -1,34 +1,32 @@
 import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { printable, table, wrap } from '../../base/layout.ts';
+import { listing, printable, wrap } from '../../base/layout.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { Stored } from '../../kube/object.ts';
 import { volumeOf } from '../../model/names.ts';
 import { PATHS, SERVER } from '../../model/server-pod.ts';
-import { describeState, isSurvivor } from './lost-members.ts';
+import { warning, type Words } from '../../base/words.ts';
+import { briefState, isSurvivor } from './lost-members.ts';
 import type { RescuePlan } from './plan.ts';
 import type { Survey } from './survey.ts';
 
 /** A table of what each member has. */
-export function describeMembers({ members }: Survey): string {
+export function describeMembers({ members }: Survey, isTerminal: boolean): Words {
   const rows = members.map((member) => {
-    const { index, file, role } = member.probe;
-    const state =
-      role === 'unreachable' ? describeState(member).replace(/ \(.*/s, '') : describeState(member);
+    const { index, file } = member.probe;
     const numbers = [index || file?.index, file?.term].map((number) => String(number ?? '-'));
-    return [member.name, ...numbers, member.node ?? '-', printable(state)];
+    return [member.name, ...numbers, member.node ?? '-', printable(briefState(member))];
   });
-  return table([['MEMBER', 'INDEX', 'TERM', 'NODE', 'STATE'], ...rows]);
+  return listing([['MEMBER', 'INDEX', 'TERM', 'NODE', 'STATE'], ...rows], isTerminal);
 }
 
 /** One warning for each survivor whose disk exists only for as long as its pod. A refusal may advise deleting that pod. */
-export function warningsOnClaims({ members }: Survey): string[] {
+export function warningsOnClaims({ members }: Survey): Words[] {
   return members
     .filter((member) => isSurvivor(member) && member.claim?.metadata.deletionTimestamp !== undefined)
     .map(({ name }) =>
-      wrap(
-        `warning: the claim ${volumeOf(name)} is being deleted. Do not delete the pod ${name}: its data would go with it. Once the ` +
+      warning(
+        `the claim ${volumeOf(name)} is being deleted. Do not delete the pod ${name}: its data would go with it. Once the ` +
           'other members have the data, the operator replaces that volume, and any copy on it is gone.',
-        0,
       ),
     );
 }
@@ -72,7 +70,7 @@ export function describePlan(
 }
 
 /**
- * How to restore a backup that has newer data than the survivors; empty without one. It names the key: the next backup has the older
+ * How to restore a backup that has newer data than the survivors; empty without one. It names the backup: the next backup has the older
  * data, and becomes the latest.
  * @param cluster as it was before the rescue
  */
@@ -80,11 +78,11 @@ export function describeNewerBackup(
   { survivors }: RescuePlan,
   { metadata, status }: Stored<OpenBaoCluster>,
   kubectl: (command: string) => string,
-): string {
+): Words {
   const { key, raftIndex = 0 } = status?.backup?.lastSuccess ?? {};
   if (key === undefined || survivors.some(({ index }) => index >= raftIndex)) return '';
   const restore = kubectl(`openbao restore ${metadata.name} --backup=${shellWord(key)}`);
-  return `warning: a backup has newer data. To restore it when the cluster is Ready:\n  ${restore}`;
+  return warning(`a backup has newer data. To restore it when the cluster is Ready:\n  ${restore}`);
 }
 
 /**

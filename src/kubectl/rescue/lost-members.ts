@@ -21,8 +21,16 @@ export function mayHaveData({ probe, claim, node }: SurveyedMember): boolean {
   return claim?.spec?.volumeName !== undefined || node !== undefined;
 }
 
-/** The state of a member, as a phrase after its name. */
+/** The state of a member, as a phrase after its name. For one that cannot be reached, it ends with the error. */
 export function describeState(member: SurveyedMember): string {
+  const { role, error = '' } = member.probe;
+  return role === 'unreachable' && mayHaveData(member)
+    ? `${briefState(member)} (${error})`
+    : briefState(member);
+}
+
+/** {@link describeState} without the error. */
+export function briefState(member: SurveyedMember): string {
   const { probe, earlierVolumes } = member;
   if (!mayHaveData(member)) {
     const state = probe.role === 'empty' ? 'is empty' : 'has no volume';
@@ -30,8 +38,7 @@ export function describeState(member: SurveyedMember): string {
       ? state
       : `${state}, but its earlier volume ${earlierVolumes.join(', ')} still exists`;
   }
-  if (probe.role === 'unreachable')
-    return `${member.runsUnready ? SILENT : 'is down'} (${probe.error ?? ''})`;
+  if (probe.role === 'unreachable') return member.runsUnready ? SILENT : 'is down';
   // An invalid file keeps an intact member sealed.
   if (probe.role === 'sealed' && probe.hasPeersFile) return 'is sealed, and has a raft/peers.json';
   return (

@@ -3,6 +3,7 @@ import type { KubeClient } from '../../kube/client.ts';
 import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { Kind, KubeObject } from '../../kube/object.ts';
 import { volumeOf } from '../../model/names.ts';
+import type { Words } from '../../base/words.ts';
 import type { LostMember } from './plan.ts';
 import { PersistentVolume } from './survey.ts';
 import { waitUntil, type Waiting } from './wait.ts';
@@ -14,7 +15,7 @@ const DELETE_TIMEOUT = 120_000;
 export interface Replacing extends Waiting {
   readonly client: Pick<KubeClient, 'get' | 'patch' | 'delete'>;
   readonly namespace: string;
-  readonly log: (line: string) => void;
+  readonly log: (line: Words) => void;
 }
 
 interface OldObject {

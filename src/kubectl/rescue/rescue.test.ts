@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { sentence, type Failure } from '../../base/failure.ts';
-import { isWarning } from '../../base/verbose.ts';
+import { isAlarming } from '../../base/words.ts';
 import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { RESCUED, rescueRecordOf } from '../../model/old-volumes.ts';
@@ -267,8 +267,8 @@ test.each([
     status: { backup: { lastSuccess: { key: 'ahead.snap', raftIndex } } },
   });
   const text = describeNewerBackup(await scene.rescue({ allowBehind: true }), scene.cluster, String);
-  expect(text.split('\n  ').at(-1)).toBe(command);
-  expect(isWarning(text)).toBe(command !== '');
+  expect(String(text).split('\n  ').at(-1)).toBe(command);
+  expect(isAlarming(text)).toBe(command !== '');
 });
 
 describe('a second rescue', () => {

@@ -7,6 +7,7 @@ import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { isReady } from '../../model/members.ts';
 import { PATHS } from '../../model/server-pod.ts';
+import { warning } from '../../base/words.ts';
 import { describeMembers, describePlan, warningsOnClaims } from './describe.ts';
 import { isSurvivor } from './lost-members.ts';
 import { recordOldVolumes } from './old-volumes.ts';
@@ -23,6 +24,8 @@ const RECOVERY_TIMEOUT = 600_000;
 export interface RescueContext extends Replacing {
   readonly client: Replacing['client'] & Sources['client'];
   readonly servers: Servers;
+  /** Whether the log goes to a terminal. */
+  readonly isTerminal?: boolean;
   /** Rejects unless the user agrees. */
   readonly confirm: () => Promise<void>;
 }
@@ -40,8 +43,8 @@ export async function rescue(
 ): Promise<RescuePlan> {
   const { servers, log } = ctx;
   const survey = await surveyCluster(ctx, cluster);
-  log(describeMembers(survey));
-  for (const warning of warningsOnClaims(survey)) log(warning);
+  log(describeMembers(survey, ctx.isTerminal === true));
+  for (const line of warningsOnClaims(survey)) log(line);
   await disableStalePeers(ctx, survey);
   const plan = planRescue(survey, flags);
   log(describePlan(plan, survey));
@@ -74,7 +77,7 @@ export async function rescue(
 async function disableStalePeers({ servers, log }: RescueContext, { members }: Survey): Promise<void> {
   for (const { name } of members.filter((member) => isSurvivor(member) && member.probe.hasPeersFile)) {
     await servers.disablePeers(name);
-    log(`warning: ${name} had a stale peers.json, which is now ${PATHS.data}/raft/peers.json.unused`);
+    log(warning(`${name} had a stale peers.json, which is now ${PATHS.data}/raft/peers.json.unused`));
   }
 }
 

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import { PATHS } from '../../model/server-pod.ts';
+import { ServerFailure } from '../../openbao/refusal.ts';
 import type { Exec } from '../connection/exec.ts';
 import { kubectlError } from '../connection/kubectl.ts';
 import { readRaftFile, type RaftFile } from './raft-file.ts';
@@ -89,8 +90,8 @@ export function serversThrough(exec: Exec, signal: AbortSignal): Servers {
   return {
     probe: (pod) =>
       probe(pod).catch((error: unknown) => {
-        if (!(error instanceof Failure) || error.code !== 'server-failed') throw error;
-        return unreachable(error.message.slice(`${pod}: `.length));
+        if (!(error instanceof ServerFailure)) throw error;
+        return unreachable(error.problem);
       }),
     copy: async (pod, folder) => {
       await run(pod, COPY, [folder], COPY_TIMEOUT);
@@ -108,7 +109,7 @@ export function serversThrough(exec: Exec, signal: AbortSignal): Servers {
 function execFailure(pod: string, error: string): Failure {
   if (error.includes('executable file') && error.includes('not found')) return imageFailure(pod, 'sh');
   if (!/\((Forbidden|Unauthorized)\)|must be logged in/.test(error))
-    return new Failure('server-failed', `${pod}: ${error}`);
+    return new ServerFailure('server-failed', pod, error);
   return new Failure('kubernetes-refused', `kubectl exec ${pod}: ${error}`, {
     hint: 'Check that you may create pods/exec in this namespace.',
   });

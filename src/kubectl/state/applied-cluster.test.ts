@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import type { Words } from '../../base/words.ts';
 import { findAppliedCluster } from './applied-cluster.ts';
 
 /** @param observed the generation in the status at each request; the last one stays */
@@ -9,7 +10,10 @@ async function find(...observed: number[]): Promise<object> {
     const observedGeneration = observed[requests++] ?? observed.at(-1);
     return Promise.resolve([{ metadata: { name: 'bao', generation: 2 }, status: { observedGeneration } }]);
   };
-  const progress = { log: (line: string) => void lines.push(line), signal: new AbortController().signal };
+  const progress = {
+    log: (line: Words) => void lines.push(String(line)),
+    signal: new AbortController().signal,
+  };
   const access = { client: { list }, namespace: 'a' } as never;
   const { status } = await findAppliedCluster(access, undefined, progress, () => Promise.resolve());
   return { ...status, requests, lines };

@@ -1,6 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { sleep } from '../../base/time.ts';
 import type { Stored } from '../../kube/object.ts';
+import { warning, type Words } from '../../base/words.ts';
 import type { Access, Reader } from '../connection/access.ts';
 import { findCluster } from './find-cluster.ts';
 
@@ -14,7 +15,7 @@ const APPLY_SECONDS = 15;
 export async function findAppliedCluster(
   access: Pick<Access<Reader>, 'client' | 'namespace'>,
   name: string | undefined,
-  { log, signal }: { readonly log: (line: string) => void; readonly signal: AbortSignal },
+  { log, signal }: { readonly log: (line: Words) => void; readonly signal: AbortSignal },
   wait = sleep,
 ): Promise<Stored<OpenBaoCluster>> {
   let cluster = await findCluster(access, name);
@@ -25,7 +26,7 @@ export async function findAppliedCluster(
   if (!isObserved(cluster)) {
     const change = `the last change of ${cluster.metadata.name}`;
     log(
-      `warning: the operator has not applied ${change}, so this may use the earlier target and credentials.`,
+      warning(`the operator has not applied ${change}, so this may use the earlier target and credentials.`),
     );
   }
   return cluster;

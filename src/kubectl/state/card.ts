@@ -114,7 +114,7 @@ export async function readCard(
     credentials: await credentialsOf(access, namespace, target),
     backup: { key, time, bytes, sha256 },
     doubt,
-    mayBeEmpty: [mayBeOfEmptyCluster(history, key), wasPassedOver(cluster.status, key)].includes(true),
+    mayBeEmpty: mayBeOfEmptyCluster(history, key) || wasPassedOver(cluster.status, key),
     seal: await sealOf(access, { cluster, spec, openbao, backup }),
     ...(sealKeys && { needed: { sealKeys, moreSealKeys } }),
     images: { openbao, executor },

@@ -6,6 +6,7 @@ import { printable } from '../../../base/layout.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { ADMIN } from '../../../model/administrator.ts';
 import { EMERGENCY_LOGIN, EMERGENCY_MINUTES } from '../../../model/emergency-login.ts';
+import { warning, words, toned } from '../../../base/words.ts';
 import { kubectlCommand, type Access } from '../../connection/access.ts';
 import type { Progress } from '../../jobs/wait-for-job.ts';
 import { forwardTo, type Endpoint } from '../../live/port-forward.ts';
@@ -125,7 +126,7 @@ async function login(
   try {
     const warnOfMfa = (error: unknown): undefined => {
       if (!(error instanceof NeedsMfa)) throw error;
-      log(`warning: ${error.message}`);
+      log(warning(error.message));
     };
     token = password && (await logIn(tunnel, password, signal).catch(warnOfMfa));
     const state = token === undefined ? 'Not logged in: run bao login' : `Logged in as ${ADMIN.username}`;
@@ -133,8 +134,8 @@ async function login(
     if (token === undefined && !connectOnly) for (const line of withoutPassword(access, cluster)) log(line);
     return await run(command, { ...tunnel, token }, context);
   } finally {
-    const warning = token && (await revokeAdminToken(tunnel, token));
-    if (warning) log(warning);
+    const ifNotRevoked = token && (await revokeAdminToken(tunnel, token));
+    if (ifNotRevoked) log(ifNotRevoked);
     tunnel.close();
   }
 }
@@ -185,7 +186,7 @@ async function connect(
   // Without a leader, kubectl is silent for a minute.
   const ready = cluster.status?.conditions?.find(({ type }) => type === 'Ready');
   if (ready?.status === 'False')
-    log(`warning: the login needs a leader, and the cluster is not Ready: ${printable(ready.message)}`);
+    log(warning(`the login needs a leader, and the cluster is not Ready: ${printable(ready.message)}`));
   const late = new AbortController();
   const end = (): void => late.abort(signal.reason);
   let first: Endpoint | undefined;
@@ -202,7 +203,7 @@ async function connect(
     first ??= endpoint;
     return endpoint;
   };
-  return openTunnel(forward, (error) => log(`error: ${sentence(asFailure(error))}`));
+  return openTunnel(forward, (error) => log(words`${toned('bad', 'error:')} ${sentence(asFailure(error))}`));
 }
 
 function run(

@@ -14,7 +14,7 @@ const INTACT = {
   'identity/lookup/entity': { id: 'e1', disabled: false },
 };
 
-const adviceBy = (send: Send) => passwordAdvice({ typed: [] }, cluster, send);
+const adviceBy = async (send: Send) => (await passwordAdvice({ typed: [] }, cluster, send)).map(String);
 
 /** The lines after those for a new password. */
 async function furtherAdvice(changes: object): Promise<string[]> {

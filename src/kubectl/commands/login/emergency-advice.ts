@@ -7,6 +7,7 @@ import type { Stored } from '../../../kube/object.ts';
 import { ADMIN } from '../../../model/administrator.ts';
 import { EMERGENCY_POLICY } from '../../../model/emergency-login.ts';
 import { namesOf } from '../../../model/names.ts';
+import { warning, type Words } from '../../../base/words.ts';
 import { kubectlCommand, type Access } from '../../connection/access.ts';
 
 /** Sends a request to OpenBao, and resolves with undefined if the path has nothing. */
@@ -46,7 +47,7 @@ export async function passwordAdvice(
   access: Pick<Access, 'typed'>,
   cluster: Stored<OpenBaoCluster>,
   send: Send,
-): Promise<string[]> {
+): Promise<Words[]> {
   const secret = namesOf(cluster).admin;
   const onSecret =
     cluster.status?.awaitsFirstLogin === true
@@ -69,7 +70,7 @@ export async function passwordAdvice(
         : []),
     ];
   } catch (error) {
-    return [`warning: cannot check the login of the user ${username}: ${messageOf(error)}`];
+    return [warning(`cannot check the login of the user ${username}: ${messageOf(error)}`)];
   }
 }
 

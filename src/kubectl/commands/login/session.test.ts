@@ -10,7 +10,7 @@ test.each([
 ])('a token that cannot revoke itself and %s is reported as such', async (_state, lookup, expected) => {
   await using server = await ReplayServer.start((method) => (method === 'GET' ? lookup : DENIED));
   const endpoint = { address: server.address, ca: undefined, close: () => undefined };
-  expect(await revokeEmergencyToken(endpoint, 's.token')).toMatch(expected);
+  expect(String(await revokeEmergencyToken(endpoint, 's.token'))).toMatch(expected);
 });
 
 test.each([
@@ -30,5 +30,5 @@ test.each([
     return denied.includes(name) ? DENIED : { body: { data: {} } };
   });
   const endpoint = { address: server.address, ca: undefined, close: () => undefined };
-  expect([await revokeAdminToken(endpoint, 's.token'), asked]).toEqual([warning, expected]);
+  expect([(await revokeAdminToken(endpoint, 's.token'))?.toString(), asked]).toEqual([warning, expected]);
 });

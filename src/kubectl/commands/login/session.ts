@@ -2,6 +2,7 @@ import { messageOf } from '../../../base/failure.ts';
 import { EMERGENCY_MINUTES } from '../../../model/emergency-login.ts';
 import { OpenBaoNode } from '../../../openbao/node.ts';
 import { ignoreForbidden } from '../../../recovery/live/permissions.ts';
+import { warning, type Words } from '../../../base/words.ts';
 import type { Endpoint } from '../../live/port-forward.ts';
 import type { Send } from './emergency-advice.ts';
 
@@ -19,12 +20,14 @@ export function senderTo({ address, ca }: Endpoint, token: string): Send {
 }
 
 /** Revokes the emergency token, and returns what the user has to know about that. It never rejects. */
-export async function revokeEmergencyToken(endpoint: Endpoint, token: string): Promise<string> {
+export async function revokeEmergencyToken(endpoint: Endpoint, token: string): Promise<Words> {
   try {
     await revokeSelf(senderTo(endpoint, token));
     return 'The emergency token no longer works.';
   } catch (error) {
-    return `warning: cannot revoke the emergency token, which expires ${EMERGENCY_MINUTES} minutes after the login: ${messageOf(error)}`;
+    return warning(
+      `cannot revoke the emergency token, which expires ${EMERGENCY_MINUTES} minutes after the login: ${messageOf(error)}`,
+    );
   }
 }
 
@@ -32,7 +35,7 @@ export async function revokeEmergencyToken(endpoint: Endpoint, token: string): P
  * Revokes the administrator's token. Tokens that were created with it stay valid: applications may use them. It never rejects.
  * @returns a warning if the token may still work
  */
-export async function revokeAdminToken(endpoint: Endpoint, token: string): Promise<string | undefined> {
+export async function revokeAdminToken(endpoint: Endpoint, token: string): Promise<Words | undefined> {
   const send = senderTo(endpoint, token);
   try {
     await send('POST', 'auth/token/revoke-orphan', { token }).catch((error: unknown) => {
@@ -41,7 +44,9 @@ export async function revokeAdminToken(endpoint: Endpoint, token: string): Promi
     });
     return undefined;
   } catch (error) {
-    return `warning: cannot revoke the token of this login, which stays valid until it expires: ${messageOf(error)}`;
+    return warning(
+      `cannot revoke the token of this login, which stays valid until it expires: ${messageOf(error)}`,
+    );
   }
 }
 

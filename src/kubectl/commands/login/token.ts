@@ -10,6 +10,7 @@ import { ADMIN, PASSWORD } from '../../../model/administrator.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { namesOf } from '../../../model/names.ts';
 import { OpenBaoNode } from '../../../openbao/node.ts';
+import { isRefusedFor } from '../../../openbao/refusal.ts';
 import type { Access, Reader } from '../../connection/access.ts';
 import type { Progress } from '../../jobs/wait-for-job.ts';
 import type { Endpoint } from '../../live/port-forward.ts';
@@ -144,10 +145,8 @@ async function logInOnce(
 }
 
 /** A wrong password is a bad request. A user who is locked out, or an auth method that is missing, is forbidden. */
-function isRejected({ code, message }: Failure): boolean {
+function isRejected(failure: Failure): boolean {
   return (
-    code === 'server-forbidden' ||
-    code === 'login-refused' ||
-    message.includes('invalid username or password')
+    ['server-forbidden', 'login-refused'].includes(failure.code) || isRefusedFor(failure, 'wrong-password')
   );
 }

@@ -4,7 +4,7 @@ import { breakCommand, wrap } from '../../../base/layout.ts';
 import { idsIn, RETIRED_PREFIX } from '../../../seal-keys/key-file.ts';
 import type { LoadRefusal } from '../../../seal-keys/load.ts';
 import type { FoundKeys, SealKeyState } from '../../../seal-keys/state.ts';
-import { emptyLocation, IF_DATA_EXPECTED } from '../../diagnosis/advice-on-init.ts';
+import { emptyLocation, IF_DATA_EXPECTED } from '../../../advice/on-init.ts';
 
 /** The result of `seal-key load`, also as JSON. It has no key. */
 export interface LoadedKeys {

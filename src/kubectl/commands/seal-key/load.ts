@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { backupTable } from '../../../api/backup-rows.ts';
+import { backupListing } from '../../../api/backup-rows.ts';
 import { choiceAnnotation } from '../../../api/cluster/init-from.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { digestOf } from '../../../base/digest.ts';
@@ -20,8 +20,9 @@ import {
 import { LOADED } from '../../../seal-keys/keys.ts';
 import { inKnownEncoding, keysAfterLoad } from '../../../seal-keys/load.ts';
 import { keysOfSecret, managerOf, type FoundKeys, type SealKeyState } from '../../../seal-keys/state.ts';
+import { warning, words } from '../../../base/words.ts';
 import { kubectlCommand, type Access } from '../../connection/access.ts';
-import { reportsMissingKey } from '../../diagnosis/advice-on-data.ts';
+import { reportsMissingKey } from '../../../advice/on-seal-keys.ts';
 import { listBackups } from '../../jobs/list.ts';
 import type { Progress } from '../../jobs/wait-for-job.ts';
 import { listClusters } from '../../state/find-cluster.ts';
@@ -44,7 +45,7 @@ interface LoadFlags {
 }
 
 /** `kubectl openbao seal-key load`. */
-export function sealKeyLoadCommand({ connect, output, log, signal }: Context): Command {
+export function sealKeyLoadCommand({ connect, output, process, log, signal }: Context): Command {
   return new Command('load')
     .description('put the seal keys into their Secret, from a file or a running member')
     .argument('[FILE]', 'the file of seal-key save; without it, the keys are taken from a running member')
@@ -78,15 +79,19 @@ export function sealKeyLoadCommand({ connect, output, log, signal }: Context): C
       const loaded = await loadSealKeys(access, state, file ?? readMember, flags.add === true).catch(
         async (error: unknown) => {
           if (file && error instanceof Failure && error.reason === 'KeyLacking')
-            await showOlderBackups(access, state, inKnownEncoding(state, file), { log, signal });
+            await showOlderBackups(access, state, inKnownEncoding(state, file), {
+              log,
+              signal,
+              isTerminal: process.stderr.isTTY,
+            });
           throw error;
         },
       );
-      for (const warning of loaded.warnings) log(`warning: ${warning}`);
+      for (const line of loaded.warnings) log(warning(line));
       output(loaded, () => describeLoad(loaded, state, (command) => kubectlCommand(access, command)));
       if (state.cluster !== undefined && !(await untilKeyNoticed(access, state.cluster, signal)))
         log(
-          'warning: the status of the cluster still reports a missing seal key: see kubectl openbao status',
+          warning('the status of the cluster still reports a missing seal key: see kubectl openbao status'),
         );
     });
 }
@@ -194,21 +199,22 @@ async function showOlderBackups(
   access: Access,
   { cluster, hasData }: SealKeyState,
   { keys, source }: FoundKeys,
-  progress: Progress,
+  { isTerminal, ...progress }: Progress & { readonly isTerminal: boolean },
 ): Promise<void> {
   if (cluster === undefined || hasData) return;
   const { log } = progress;
   const { backups = [] } =
     (await listBackups(access, cluster, progress).catch((error: unknown) => {
       if (!(error instanceof Failure)) throw error;
-      log(`warning: cannot look for older backups that ${source} opens: ${error.message}`);
+      log(warning(`cannot look for older backups that ${source} opens: ${error.message}`));
     })) ?? {};
   const opened = backups.filter(({ sealKeyId = '' }) => idsIn(keys).includes(sealKeyId));
   const newest = opened.findLast(({ kind }) => kind !== 'pre-restore');
   if (newest === undefined) return;
   const { metadata } = cluster;
   const choice = shellWord(`${choiceAnnotation(metadata)}=${newest.key}`);
-  log(`${source} opens ${opened.length} older backup(s). The newest:\n${backupTable(opened.slice(-SHOWN))}`);
+  const shown = backupListing(opened.slice(-SHOWN), isTerminal);
+  log(words`${source} opens ${opened.length} older backup(s). The newest:\n${shown}`);
   log(
     'If the newer file is lost, start with one of them, without what was written since. Choose it, and then load this file again:',
   );

@@ -10,6 +10,7 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { ROTATION } from '../../../seal-keys/rotation.ts';
 import { digestOf } from '../../../seal-keys/keys.ts';
 import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
+import type { Words } from '../../../base/words.ts';
 import { readSealKeyFile } from './read.ts';
 import { readRotationState } from './follow.ts';
 import { rotateSealKey } from './rotate.ts';
@@ -61,7 +62,7 @@ class Session extends ApiFixture {
       status: this.status,
     });
     const progress = {
-      log: (line: string) => void this.lines.push(line),
+      log: (line: Words) => void this.lines.push(String(line)),
       signal: new AbortController().signal,
     };
     return rotateSealKey({ client: this.client, typed: [] }, cluster, {

@@ -21,6 +21,7 @@ import { namesOf } from '../../../model/names.ts';
 import { manualKeyField, nextKeyName, REQUESTED } from '../../../seal-keys/rotation.ts';
 import { digestOf, keyIdIn } from '../../../seal-keys/keys.ts';
 import { isNextKeySet, keysOfBackups, managerOf } from '../../../seal-keys/state.ts';
+import { warning, type Words } from '../../../base/words.ts';
 import { kubectlCommand, type Access } from '../../connection/access.ts';
 import type { Progress } from '../../jobs/wait-for-job.ts';
 import { findCluster } from '../../state/find-cluster.ts';
@@ -184,7 +185,7 @@ async function request(
       },
     );
   }
-  if (specOf(cluster).paused) log(`warning: ${describePause(access, cluster)}`);
+  if (specOf(cluster).paused) log(warning(describePause(access, cluster)));
   log(
     'Copy it to a safe place outside of Kubernetes now: from here on, the data and new backups are lost without it.',
   );
@@ -207,13 +208,13 @@ async function request(
 }
 
 /** Users replace their earlier file with one that has all keys. */
-function describeFile(cluster: Cluster, keys: KeyEntries, file: string): string[] {
+function describeFile(cluster: Cluster, keys: KeyEntries, file: string): Words[] {
   const has = `${file}: has the new key ${digestOf(keys.key)} and`;
   const missing = lacking(keysOfBackups({ cluster }), keys).join(' and ');
   if (missing === '') return [`${has} all earlier keys.`];
   return [
     `${has} the other keys of the Secret.`,
-    `warning: backups also need the key ${missing}, which the cluster does not have: keep its file too`,
+    warning(`backups also need the key ${missing}, which the cluster does not have: keep its file too`),
   ];
 }
 

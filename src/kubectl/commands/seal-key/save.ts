@@ -18,6 +18,7 @@ import {
   previousEntry,
   type SealKeyState,
 } from '../../../seal-keys/state.ts';
+import { warning } from '../../../base/words.ts';
 import type { Access, Reader } from '../../connection/access.ts';
 import { wrap } from '../../render/text.ts';
 import { findCluster } from '../../state/find-cluster.ts';
@@ -45,7 +46,7 @@ export function sealKeySaveCommand({ connect, output, log, signal }: Context): C
       const readMember = memberKeyReader(access, signal);
       const state = await readSealKeyState(access, { name: cluster.metadata.name, cluster }, readMember);
       const { warnings, summary, ...result } = await saveSealKeys(access, state, readMember, file);
-      for (const warning of warnings) log(`warning: ${warning}`);
+      for (const line of warnings) log(warning(line));
       output({ ...result, warnings }, () => wrap(summary, 0));
     });
 }
@@ -106,7 +107,7 @@ function warningsOn(state: SealKeyState, keys: KeyEntries): string[] {
       `backups also need the key ${older.join(' and ')}, which the cluster does not have: keep its file too`,
     isPreviousElsewhere &&
       'the previous key of spec.unseal.config is not in the Secret: keep a copy of it too',
-  ].filter((warning) => warning !== false);
+  ].filter((line) => line !== false);
 }
 
 /** `the key 1215f4fd`, or `the key 1215f4fd and 2 others`. */

@@ -8,6 +8,7 @@ import { digestOf } from '../../../seal-keys/keys.ts';
 import { SEALED_BY } from '../../../seal-keys/volume-keys.ts';
 import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
 import { Refusal } from '../../../simulation/kubernetes/objects.ts';
+import type { Words } from '../../../base/words.ts';
 import type { RescueFlags, RescuePlan } from '../plan.ts';
 import { rescue, type RescueContext } from '../rescue.ts';
 import { unreachable, type Probe, type RaftPeer } from '../servers.ts';
@@ -133,7 +134,7 @@ export class Scene {
         disablePeers: (pod) => this.#write(`disable peers.json of ${pod}`),
       },
       confirm: () => Promise.resolve().then(this.onQuestion),
-      log: (line) => this.logged.push(line),
+      log: (line: Words) => this.logged.push(String(line)),
       now: () => new Date(this.#time),
       sleep: (milliseconds) => Promise.resolve((this.#time += milliseconds)).then(() => this.onStep('wait')),
       signal: new AbortController().signal,
