@@ -71,7 +71,7 @@ export const BACKUP_CONDITIONS = {
         'The latest backup cannot be used. Back up now, and see the [runbook](../runbooks/backup-not-restorable.md).',
       BackupMissing: 'See `BackupHealthy`.',
       OlderBackupDamaged:
-        'The latest backup passed, but an [older one](../back-up/backups.md#verify-old-backups) is damaged or unreadable.',
+        'The latest backup passed, but an [older one](../back-up/rehearsals.md#verify-old-backups) is damaged or unreadable.',
       RehearsalFailed:
         'The last rehearsal failed. The message has its [failure code](failure-codes.md#failure-codes) and the fix.',
       SealKeyMissing:

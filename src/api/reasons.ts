@@ -59,7 +59,7 @@ export const CLUSTER_CONDITIONS = {
         'volume: run [`kubectl openbao rescue`](../outage/quorum.md).',
       LastCopy:
         'The volume of a member is being deleted, and the other members may not have its data. ' +
-        '[Save it](failure-codes.md#a-volume-is-being-deleted-and-holds-the-only-copy).',
+        '[Save it](../outage/disasters.md#a-volume-is-being-deleted-and-holds-the-only-copy).',
       SeveralClusters:
         'Members were initialized separately and have different data. Decide which data to keep, then delete the volumes and pods ' +
         'of the other members.',

@@ -5,21 +5,12 @@ import { controlCharacterProblem } from '../api/target-rules.ts';
 import { sentence } from '../base/failure.ts';
 import { formatBytes } from '../base/units.ts';
 import type { Finding } from '../kube/conditions.ts';
-import {
-  acceptCommand,
-  predecessorCommands,
-  failedRuns,
-  hasSeveralPredecessors,
-  isInherited,
-  type BackupStatus,
-} from './history.ts';
+import { failedRuns, isInherited, type BackupStatus } from './history.ts';
 import { unusableBackup } from './losses.ts';
-import { withCommands } from '../model/backup-login.ts';
 import { lateFrom, scheduleProblem } from './schedule.ts';
 import { targetUrl } from './target.ts';
 import type { Cause } from './job-failure.ts';
 import { REPORT_LOST } from './job-outcome.ts';
-import type { ClusterNames } from '../model/names.ts';
 import { missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
 
 /** What decides whether a backup could be made now. */
@@ -161,77 +152,18 @@ function lateMessage(
 }
 
 /**
- * Whether old backups are kept until the latest one is accepted.
- * @param accepted key of the accepted backup
- */
-export function retentionFinding(
-  { retentionHeld, lastSuccess }: BackupStatus,
-  { namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>,
-  accepted: string | undefined,
-): Finding[] {
-  const type = 'RetentionHeld';
-  if (retentionHeld === undefined || retentionHeld.backup === accepted) {
-    const message =
-      retentionHeld === undefined
-        ? 'no backup waits to be accepted'
-        : `${retentionHeld.backup} was accepted: from the next backup on, only spec.backup.retention decides what is kept`;
-    return lastSuccess === undefined ? [] : [{ type, status: 'False', reason: 'NotHeld', message }];
-  }
-  const { reason, message, backup, lastGood } = retentionHeld;
-  const kept =
-    lastGood === undefined
-      ? 'No old backup is deleted until you accept this one'
-      : `${lastGood} has the data from before, and is kept until you accept this one`;
-  const what =
-    reason === 'SnapshotsMissing'
-      ? `${message}. If those backups are no longer needed, run`
-      : `${message}. ${kept}. If its data is right, run`;
-  const command = `kubectl ${acceptCommand(cluster, backup, `--namespace=${namespace}`)}`;
-  return [
-    { type, status: 'True', reason: reason as Finding['reason'], message: withCommands(what, [command]) },
-  ];
-}
-
-const PREDECESSOR = 'PredecessorBackups';
-
-/**
- * Whether backups of an earlier cluster with this name wait for a decision.
- * @param known conditions of the cluster
- */
-export function predecessorFinding(
-  status: BackupStatus,
-  { namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>,
-  known: readonly Pick<Condition, 'type'>[] = [],
-): Finding[] {
-  const type = PREDECESSOR;
-  const { predecessor } = status;
-  if (predecessor === undefined) {
-    const message = 'no backups of an earlier cluster wait for a decision';
-    return known.some((one) => one.type === type)
-      ? [{ type, status: 'False', reason: 'Settled', message }]
-      : [];
-  }
-  const { count, time } = predecessor;
-  const what = hasSeveralPredecessors(status)
-    ? 'the bucket has backups of several earlier clusters with this name and other data. If this cluster should have the data of one, ' +
-      'restore lists the backups to choose from. It needs the seal key of that cluster. To keep the present data instead, run only the last command'
-    : `the bucket has ${count} backup(s) of an earlier cluster with this name and other data, the latest from ${time}. If this cluster ` +
-      'should have that data, restore it, which needs the seal key of that cluster. To keep the present data instead, run only the last command';
-  const commands = predecessorCommands(status, cluster, `--namespace=${namespace}`).map(
-    (each) => `kubectl ${each}`,
-  );
-  return [{ type, status: 'True', reason: 'Undecided', message: withCommands(what, commands) }];
-}
-
-/**
  * The conditions of a cluster without `spec.backup` that used to have backups.
  * @param known its stored conditions
  */
 export function unwantedFindings(known: readonly Pick<Condition, 'type'>[] = []): Finding[] {
   const message = 'no backups are made: spec.backup is not set';
-  const others = ['BackupRestorable', 'BackupsIntact', 'BackupCopied', 'RetentionHeld', PREDECESSOR].filter(
-    (one) => known.some(({ type }) => type === one),
-  );
+  const others = [
+    'BackupRestorable',
+    'BackupsIntact',
+    'BackupCopied',
+    'RetentionHeld',
+    'PredecessorBackups',
+  ].filter((one) => known.some(({ type }) => type === one));
   return ['BackupReady', 'BackupHealthy', ...others].map((type) => ({
     type,
     status: 'Unknown',

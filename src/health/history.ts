@@ -1,6 +1,5 @@
 import type { ClusterStatus } from '../api/cluster/status.ts';
 import type { ReportedBackup, ReportedResult } from '../api/report.ts';
-import { shellWord } from '../base/shell.ts';
 import { acceptsBackup } from '../history/acceptance.ts';
 import { parseObjectKey } from '../archive/keys.ts';
 import { omittedBackups } from './cut-report.ts';
@@ -43,18 +42,6 @@ export function uncountedOutcomes(before: BackupStatus, outcomes: readonly Outco
 
 /** Annotation of an OpenBaoCluster: key of the backup that may differ from those before it. */
 export const ACCEPTED = 'openbao.org/accepted-backup';
-
-/** Arguments of kubectl that accept a backup. */
-export function acceptCommand(cluster: string, key: string, ...flags: readonly string[]): string {
-  return [
-    'annotate',
-    '--overwrite',
-    ...flags,
-    'openbaocluster',
-    cluster,
-    shellWord(`${ACCEPTED}=${key}`),
-  ].join(' ');
-}
 
 /** Why a run has not applied `retention`. */
 function retentionHeldIn({ held }: ReportedResult): BackupStatus['retentionHeld'] {
@@ -159,27 +146,6 @@ export function isOfCluster(key: string, clusterId: string | undefined): boolean
   return clusterId !== undefined && parseObjectKey(key)?.clusterId === clusterId.slice(0, 8);
 }
 
-/**
- * The arguments of kubectl for the two decisions about a predecessor: restore it, or keep the present data. The second accepts a backup
- * of the present data, so it makes one if there is none. Empty if there is no predecessor.
- */
-export function predecessorCommands(
-  status: BackupStatus,
-  cluster: string,
-  ...flags: readonly string[]
-): string[] {
-  if (status.predecessor === undefined) return [];
-  const key = successorBackup(status);
-  // Without a key, the plugin lists the candidates.
-  const source = hasSeveralPredecessors(status) ? [] : [`--backup=${shellWord(status.predecessor.backup)}`];
-  return [
-    ['openbao restore', cluster, ...flags, ...source].join(' '),
-    key === undefined
-      ? ['openbao backup', cluster, ...flags, '--wait'].join(' ')
-      : acceptCommand(cluster, key, ...flags),
-  ];
-}
-
 /** The listed backups that can be the latest. A pre-restore backup has data that was replaced. */
 export function regularBackups({ recent = [] }: BackupStatus): BackupMade[] {
   return recent.filter(({ kind }) => kind !== 'pre-restore');
@@ -220,7 +186,7 @@ function wasReplaced({ lastSuccess }: BackupStatus, clusterId: string | undefine
 }
 
 /** Key of the latest backup, unless it is the predecessor's. */
-function successorBackup({ predecessor, lastSuccess }: BackupStatus): string | undefined {
+export function successorBackup({ predecessor, lastSuccess }: BackupStatus): string | undefined {
   const { clusterId } = parseObjectKey(predecessor?.backup ?? '') ?? {};
   return lastSuccess && !isOfCluster(lastSuccess.key, clusterId) ? lastSuccess.key : undefined;
 }

@@ -1,11 +1,8 @@
-import type { Condition } from '../api/condition.ts';
 import type { Inventory } from '../api/report.ts';
-import type { Finding } from '../kube/conditions.ts';
-import type { ClusterNames } from '../model/names.ts';
 import type { BackupStatus } from './history.ts';
-import { withCommands } from '../model/backup-login.ts';
 
-type Loss = NonNullable<BackupStatus['lastLoss']>;
+/** Backups that have vanished or were overwritten. */
+export type Loss = NonNullable<BackupStatus['lastLoss']>;
 
 /** The condition about vanished and overwritten backups. */
 export const BACKUPS_INTACT = 'BackupsIntact';
@@ -103,58 +100,12 @@ function intactTime(
     // Kubernetes rounds the end of a Job down to a second, in which its manifest may have been stored.
     timeOf(lastListing?.time) + 1_000,
     timeOf(firstOverwrite),
-    isRecent(lastLoss, now) ? timeOf(lastLoss.asOf) : NaN,
+    lastLoss && isRecentLoss(lastLoss, now) ? timeOf(lastLoss.asOf) : NaN,
   ].filter((time) => !Number.isNaN(time));
   return times.length === 0 ? {} : { asOf: new Date(Math.min(...times)).toISOString() };
 }
 
-function isRecent(loss: Loss | undefined, now: Date): loss is Loss {
-  return loss !== undefined && now.getTime() - Date.parse(loss.time) < LOSS_LASTS;
-}
-
-/** The command that restores the last backup from before a loss. */
-function restoreAsOfCommand(
-  { namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>,
-  asOf: string,
-): string {
-  return `kubectl openbao restore ${cluster} --namespace=${namespace} --as-of=${asOf}`;
-}
-
-/** Whether backups have recently vanished or changed. A cluster that never lost one has no such condition. */
-export function intactFinding(
-  { lastLoss }: BackupStatus,
-  names: Pick<ClusterNames, 'namespace' | 'cluster'>,
-  now: Date,
-  known: readonly Pick<Condition, 'type'>[] = [],
-): Finding[] {
-  const type = BACKUPS_INTACT;
-  if (lastLoss === undefined) {
-    // The status forgets a loss when the target changes.
-    const message = 'no backup has vanished or changed in this target';
-    return known.some((one) => one.type === type)
-      ? [{ type, status: 'True', reason: 'NoRecentLoss', message }]
-      : [];
-  }
-  const { time, count, overwritten, asOf } = lastLoss;
-  if (!isRecent(lastLoss, now))
-    return [
-      {
-        type,
-        status: 'True',
-        reason: 'NoRecentLoss',
-        message: `no backup has vanished or changed since ${time}`,
-      },
-    ];
-  const losses = [
-    ...(count > 0 ? [`${count} backup(s) vanished, and retention did not delete them`] : []),
-    ...(overwritten === undefined ? [] : [`${overwritten} backup(s) were overwritten`]),
-  ];
-  const what = `${losses.join('; ')} (noticed at ${time}). Find out who did it, replace the credentials of the bucket, and back up`;
-  const message =
-    asOf === undefined
-      ? what
-      : withCommands(`${what}. The bucket has versions. Only if the cluster has lost data too, restore it`, [
-          restoreAsOfCommand(names, asOf),
-        ]);
-  return [{ type, status: 'False', reason: overwritten === undefined ? 'Vanished' : 'Overwritten', message }];
+/** Whether a loss still keeps the condition `BackupsIntact` false. */
+export function isRecentLoss({ time }: Loss, now: Date): boolean {
+  return now.getTime() - Date.parse(time) < LOSS_LASTS;
 }

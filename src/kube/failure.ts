@@ -21,7 +21,10 @@ export interface Status {
   readonly code?: number;
   readonly reason?: string;
   readonly message?: string;
-  readonly details?: { readonly retryAfterSeconds?: number };
+  readonly details?: {
+    readonly retryAfterSeconds?: number;
+    readonly causes?: readonly { readonly field?: string }[];
+  };
 }
 
 /** A request that the API server refused or did not respond to. */
@@ -33,6 +36,8 @@ export class KubeFailure extends Failure {
   readonly retryable: boolean;
   /** Retry-After in milliseconds. If set, the server has not applied the request. */
   readonly retryAfter: number | undefined;
+  /** The fields for which an object was refused as invalid, such as `spec.schedule`. */
+  readonly fields: readonly string[];
 
   private constructor(message: string, is: Pick<KubeFailure, 'reason' | 'status' | 'retryable'> & Extra) {
     super(is.status === 0 ? 'kubernetes-unreachable' : 'kubernetes-refused', message, is.details);
@@ -40,16 +45,18 @@ export class KubeFailure extends Failure {
     this.status = is.status;
     this.retryable = is.retryable;
     this.retryAfter = is.retryAfter;
+    this.fields = is.fields ?? [];
   }
 
   /** @param doing the request, as in `get Secret bao/keys` */
   static refused(doing: string, status: Status, code = status.code ?? 500): KubeFailure {
-    const seconds = status.details?.retryAfterSeconds;
+    const { retryAfterSeconds: seconds, causes = [] } = status.details ?? {};
     return new KubeFailure(`${doing}: ${status.message ?? reasonOf(status, code)}`, {
       reason: reasonOf(status, code),
       status: code,
       retryable: !isInvalidPatch(status) && (code === 429 || code >= 500),
       retryAfter: seconds === undefined ? undefined : seconds * 1_000,
+      fields: causes.flatMap(({ field }) => field ?? []),
     });
   }
 
@@ -68,6 +75,7 @@ export class KubeFailure extends Failure {
 
 interface Extra {
   readonly retryAfter: number | undefined;
+  readonly fields?: readonly string[];
   readonly details?: { readonly cause: unknown; readonly hint?: string };
 }
 

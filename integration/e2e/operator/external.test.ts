@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { partsOf } from '../../../src/model/testing/parts.ts';
+import { partsOf } from '../../../src/advice/testing/parts.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Pod, Secret, StatefulSet } from '../../../src/kube/kinds.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';

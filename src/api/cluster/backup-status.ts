@@ -167,6 +167,7 @@ export const backupStatusSchema = z.object({
     .string()
     .optional()
     .describe('While the login of backups fails: the audience of their tokens.'),
+  loginProblem: z.string().optional().describe('While OpenBao refuses backups: why, without the commands.'),
   listedTime: time.optional().describe('When the bucket was last listed.'),
   unusable: z
     .object({

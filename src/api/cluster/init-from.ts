@@ -50,6 +50,7 @@ export const initFromStatusSchema = z
     backup: z.string().optional().describe('Object key of the backup that was found.'),
     time: z.string().meta({ format: 'date-time' }).optional().describe('When that backup was started.'),
     sealKeyIds: z.array(z.string()).optional().describe('IDs of the seal keys that it needs.'),
+    awaitsChoice: z.boolean().optional().describe('Whether naming a backup in an annotation ends the wait.'),
     unchecked: z
       .string()
       .optional()

@@ -54,6 +54,7 @@ export const clusterStatusSchema = z.object({
   version: z.string().optional().describe('Version that all members run.'),
   members: z.string().optional().describe('Ready and desired members, such as 3/3.'),
   replicas: count.optional().describe('Number of members that have a pod, ready or not.'),
+  readyReplicas: count.optional().describe('Number of members that are ready.'),
   leader: z.string().optional().describe('Pod of the leader.'),
   sealed: z.boolean().optional().describe('Whether any member is sealed.'),
   initialized: z.boolean().optional().describe('Whether OpenBao has been initialized.'),

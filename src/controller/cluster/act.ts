@@ -172,7 +172,7 @@ function isBecomingReady(
   members: readonly Member[],
 ): boolean {
   const isComplete = replicas > 1 && members.filter(({ ready }) => ready).length === replicas;
-  return isComplete && status?.members !== `${replicas}/${replicas}`;
+  return isComplete && (status?.readyReplicas !== replicas || status.replicas !== replicas);
 }
 
 /** Members that start from now on must join the first one: each that found this Secret would form its own cluster. */

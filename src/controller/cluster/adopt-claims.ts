@@ -1,3 +1,4 @@
+import { command } from '../../advice/actions.ts';
 import { Failure } from '../../base/failure.ts';
 import { matches } from '../../kube/apply.ts';
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
@@ -46,7 +47,7 @@ function labelledFailure({ names }: ClusterContext, claim: string, instance: str
     `the claim ${claim} is labelled for ${instance}, and a member of ${names.cluster} would use it`,
     {
       hint:
-        `If it has the data of this cluster, run kubectl label pvc ${claim} --namespace=${names.namespace} --overwrite ${labels.join(' ')}. ` +
+        `If it has the data of this cluster, run ${command('labelVolume', { claim, labels }, names.namespace)}. ` +
         'Otherwise use another name for the OpenBaoCluster.',
     },
   );

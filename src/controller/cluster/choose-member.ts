@@ -1,3 +1,4 @@
+import { command } from '../../advice/actions.ts';
 import { isAboutCertificate } from '../../base/network.ts';
 import { haveCompatibleHeartbeats } from '../../model/image-version.ts';
 import type { Member } from '../../model/members.ts';
@@ -69,7 +70,7 @@ export function chooseMember(members: readonly Member[], replication: Replicatio
   if (next === undefined) return { wait: candidates[0]?.wait };
   // Without a login, the leader steps down by itself when its pod is deleted.
   if (peers === undefined || next.member.pod !== leader) return { member: next.member };
-  const fix = `If it becomes the leader again each time, see its log. To replace it anyway: kubectl delete pod ${leader}`;
+  const fix = `If it becomes the leader again each time, see its log. To replace it anyway: ${command('deletePods', { pods: [leader] })}`;
   return {
     stepsDown: true,
     wait: { reason: `${leader} has to step down as leader first`, fix, isPolled: true },
@@ -87,7 +88,7 @@ function whoLags(others: readonly Member[], lagging: Replication['lagging']): Wa
     if (state === undefined || awaitsCertificate(member, state)) continue;
     return {
       reason: lagOf(state),
-      fix: `See the log of ${member.pod}. To restart it: kubectl delete pod ${member.pod}`,
+      fix: `See the log of ${member.pod}. To restart it: ${command('deletePods', { pods: [member.pod] })}`,
       isPolled: true,
     };
   }
@@ -116,7 +117,7 @@ function whoCannotVote(
   const { pod, version = '' } = silent;
   const given = leading?.version ?? '';
   const fix = haveCompatibleHeartbeats(given, version)
-    ? `See the log of the leader. To restart ${pod}: kubectl delete pod ${pod}`
+    ? `See the log of the leader. To restart ${pod}: ${command('deletePods', { pods: [pod] })}`
     : `The leader runs OpenBao ${given} and does not receive heartbeats of ${version}. Set spec.version back to ${given} until ` +
       `${pod} is a voter, then to ${version} again`;
   return { reason: `${pod} is not a voter yet`, fix, isPolled: true };
@@ -145,7 +146,7 @@ export function whatIsMissing(
   if (leaving !== undefined) {
     return {
       reason: `${leaving.pod} is still terminating`,
-      fix: `If its node is lost, make sure that the node is off. Then run kubectl delete pod ${leaving.pod} --force`,
+      fix: `If its node is lost, make sure that the node is off. Then run ${command('deletePods', { pods: [leaving.pod], force: true })}`,
       isPolled: false,
     };
   }
@@ -161,7 +162,7 @@ export function whatIsMissing(
   const absent = memberNames(set, replicas).find((name) => !members.some(({ pod }) => pod === name)) ?? set;
   return {
     reason: `${absent} has no pod`,
-    fix: `See kubectl describe statefulset ${set}`,
+    fix: `See ${command('describe', { kind: 'statefulset', name: set })}`,
     isPolled: false,
   };
 }

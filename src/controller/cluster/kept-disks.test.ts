@@ -138,8 +138,8 @@ test('a claim that is labelled for another cluster is named, with the labels tha
   await kube.reconcile('bao');
   const { message } =
     kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled') ?? {};
-  expect(message).toContain(
-    'kubectl label pvc data-bao-0 --namespace=team --overwrite app.kubernetes.io/name=openbao',
+  expect(message).toMatch(
+    /kubectl label pvc data-bao-0 --overwrite app.kubernetes.io\/name=openbao .* --namespace=team\. /,
   );
   expect(kube.get(StatefulSet, 'bao')).toBeUndefined();
 });

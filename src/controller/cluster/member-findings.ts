@@ -1,3 +1,4 @@
+import { command } from '../../advice/actions.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { Finding } from '../../kube/conditions.ts';
 import { absenceOf, type Member } from '../../model/members.ts';
@@ -58,7 +59,7 @@ function whyIdle(members: readonly Member[], isSetUp: boolean): string | undefin
   if (!isSetUp) return 'the operator has not logged in to OpenBao yet';
   if (members.some(({ active }) => active)) return undefined;
   return (
-    `no member is the leader. If this lasts, run kubectl logs ${members[0]?.pod ?? ''}: a common cause is a full volume ` +
+    `no member is the leader. If this lasts, run ${command('showPodLog', { pod: members[0]?.pod ?? '' })}: a common cause is a full volume ` +
     '("no space left on device")'
   );
 }
@@ -72,7 +73,7 @@ function sealProblem(members: readonly Member[], { unseal }: ClusterSpec): strin
     unseal.type === 'static' ? 'the Secret with the seal key exists' : 'the service of the seal responds';
   return (
     `${pods.join(', ')}: sealed. Members unseal themselves when they start: check that ${needed} and no volume is full, then run ` +
-    `kubectl delete pod ${pods.join(' ')}`
+    command('deletePods', { pods })
   );
 }
 
@@ -90,7 +91,7 @@ function problemIn(members: readonly Member[], spec: ClusterSpec): string | unde
 function joinProblem(members: readonly Member[]): string | undefined {
   const pods = members.filter(({ empty }) => empty).map(({ pod }) => pod);
   if (pods.length === 0) return undefined;
-  return `${pods.join(', ')}: not initialized. An empty member gets its data from the leader: see kubectl logs ${pods[0] ?? ''}`;
+  return `${pods.join(', ')}: not initialized. An empty member gets its data from the leader: see ${command('showPodLog', { pod: pods[0] ?? '' })}`;
 }
 
 /** `Stalled` for a cluster that needs no fix. */

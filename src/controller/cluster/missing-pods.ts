@@ -1,3 +1,4 @@
+import { command } from '../../advice/actions.ts';
 import { memberNames } from '../../model/names.ts';
 import type { ReadContext } from '../model/context.ts';
 import { readPodRefusal } from '../model/pod-refusals.ts';
@@ -22,7 +23,7 @@ export async function checkMissingPods(ctx: ReadContext): Promise<MissingPods> {
     (member) => operator.pods.get(`${namespace}/${member}`) === undefined,
   );
   if (set === undefined || missing === undefined) return {};
-  const unreadable = `pod ${missing} does not exist. See kubectl describe statefulset ${members}`;
+  const unreadable = `pod ${missing} does not exist. See ${command('describe', { kind: 'statefulset', name: members })}`;
   const refusal = await readPodRefusal(ctx, 'StatefulSet', set, unreadable);
   const why =
     refusal === unreadable ? refusal : refusal && `Kubernetes cannot create pod ${missing}: ${refusal}`;

@@ -1,3 +1,4 @@
+import { command } from '../../advice/actions.ts';
 import type { Finding } from '../../kube/conditions.ts';
 import type { ReadContext } from '../model/context.ts';
 import { absenceOf, type Member } from '../../model/members.ts';
@@ -54,7 +55,7 @@ export function quorumFinding(members: readonly Member[]): Finding | undefined {
     : 'Bring the other members back, or else recover';
   const message =
     `the quorum is lost: ${causes.join(', ')}. ${describeSurvivors(survivors)}. Delete no volume that has data, and restore no ` +
-    `backup. ${first} from ${namesOf(survivors)} with kubectl openbao rescue`;
+    `backup. ${first} from ${namesOf(survivors)} with ${command('rescue', {})}`;
   return { type: 'Stalled', status: 'True', reason: 'QuorumLost', message };
 }
 

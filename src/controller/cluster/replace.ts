@@ -1,3 +1,4 @@
+import { command } from '../../advice/actions.ts';
 import { Failure } from '../../base/failure.ts';
 import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { ClusterContext } from '../model/context.ts';
@@ -51,7 +52,7 @@ async function replaceMember(ctx: ClusterContext, member: Member): Promise<Wait 
 
 /** How to save data whose only volume is being deleted. */
 function howToSave({ names, spec }: ClusterContext): string {
-  const backup = `kubectl create job --from=cronjob/${names.backup} save-$(date +%H%M%S)`;
+  const backup = command('startJob', { cronJob: names.backup, prefix: 'save' });
   const first = spec.backup === undefined ? 'Set spec.backup, and back up now' : 'Back up now';
   const then = 'Then set spec.replicas to 3: the others copy the data, and this member gets a new volume';
   return `${first}: ${backup}. ${spec.replicas === 1 ? then : 'The operator replaces this member once the others have all the data'}`;

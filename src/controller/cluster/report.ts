@@ -80,6 +80,7 @@ function describeMembers(members: readonly Member[], { spec }: OpenBaoCluster): 
   return {
     members: `${ready.length}/${Math.max(members.length, replicas)}`,
     replicas: members.length,
+    readyReplicas: ready.length,
     sealed: members.some(({ sealed }) => sealed === true),
     ...(versions.size === 1 && version !== undefined && { version }),
     ...(leader !== undefined && { leader }),

@@ -216,7 +216,7 @@ test.each(['OpenBao initialization failed: ', 'OpenBao was not set up to its end
     const stalled = kube
       .get(OpenBaoClusters, 'bao')
       ?.status?.conditions?.find(({ type }) => type === 'Stalled');
-    expect(stalled?.message).toBe('OpenBao initialization failed: no such path');
+    expect(stalled?.message).toBe(`${prefix}no such path`);
   },
 );
 

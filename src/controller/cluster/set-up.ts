@@ -88,10 +88,9 @@ const isDeleted = ({ metadata }: First['pod' | 'volume']): boolean =>
 
 function observeFailure(ctx: ReadContext, first: First): SetUp | undefined {
   // From 2.5.3 on, the next start does not repeat why the set-up failed.
-  if (isPartiallyInitialized(first.pod))
-    return failedSetUp(ctx, first, lastFailure(ctx.cluster)?.message.replace(FAILED, ''));
+  if (isPartiallyInitialized(first.pod)) return failedSetUp(ctx, first, lastFailure(ctx.cluster)?.message);
   const failure = failureOf(first.pod);
-  return failure === undefined ? undefined : failedSetUp(ctx, first, failure);
+  return failure === undefined ? undefined : failedSetUp(ctx, first, `${FAILED}: ${failure}`);
 }
 
 /**
@@ -140,16 +139,16 @@ async function observeLogin(ctx: ReadContext, first: First): Promise<SetUp> {
     : foreign(first, 'OpenBao is running, but does not know the operator');
 }
 
-/** The prefix of a failed set-up's message, in this and earlier releases. */
-const FAILED = /^OpenBao (initialization failed|was not set up to its end): /;
+const FAILED = 'OpenBao initialization failed';
 
 /** The condition that reports a failed set-up. */
 function lastFailure({ status }: ClusterContext['cluster']): Condition | undefined {
   return status?.conditions?.find(({ type, reason }) => type === 'Stalled' && reason === 'SetUpFailed');
 }
 
+/** @param failure the whole message, if the cause is known */
 function failedSetUp({ cluster, operator }: ReadContext, first: First, failure: string | undefined): SetUp {
-  const message = `OpenBao initialization failed: ${failure ?? 'it was interrupted'}`;
+  const message = failure ?? `${FAILED}: it was interrupted`;
   const { name } = first.volume.metadata;
   if (isOlderThanCluster(first.volume, cluster))
     return foreign(first, `${message}. Volume ${name} is older than this OpenBaoCluster`);

@@ -1,3 +1,4 @@
+import { command } from '../../advice/actions.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import { matches } from '../../kube/apply.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
@@ -153,7 +154,7 @@ function whyNotStarted({ job, pod }: Run, now: Date, otherwise: string | undefin
   const begun = job.status?.startTime;
   return begun === undefined || now.getTime() - new Date(begun).getTime() < FIRST_TRY
     ? undefined
-    : `Kubernetes has not created its pod. See kubectl describe job ${job.metadata.name}`;
+    : `Kubernetes has not created its pod. See ${command('describe', { kind: 'job', name: job.metadata.name })}`;
 }
 
 /** Whether a run reads a snapshot now, or is about to. Stopping the leader meanwhile would freeze the cluster. */

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { command } from '../../advice/actions.ts';
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { Failure } from '../../base/failure.ts';
@@ -25,10 +26,8 @@ export function adminTokenRef({ namespace, cluster }: Pick<ClusterNames, 'namesp
 /** The hint on how to give the operator access. The token of a login may be revoked before the operator comes to use it. */
 export function adminTokenHint(names: Pick<ClusterNames, 'namespace' | 'cluster'>): string {
   const { namespace, name } = adminTokenRef(names);
-  return (
-    'Give it the token of an administrator, which it uses once to create its login: bao token create -orphan -ttl=1h -field=token | ' +
-    `kubectl create secret generic ${name} --namespace=${namespace} --from-file=${ADMIN_TOKEN}=/dev/stdin`
-  );
+  const give = command('giveAdminToken', { secret: name, key: ADMIN_TOKEN }, namespace);
+  return `Give it the token of an administrator, which it uses once to create its login: ${give}`;
 }
 
 /** For whom logins are created. */

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { isRefusedFor } from '../../openbao/refusal.ts';
 import { Failure } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
 import type { Finding } from '../../kube/conditions.ts';
@@ -88,10 +89,10 @@ export class OpenBaoClient implements OpenBao {
     const nothing = (): Promise<void> => Promise.resolve();
     const refused = await refusalOf(this.withSession(nothing));
     if (refused === undefined) return true;
-    if (NO_ROLE.test(refused.message)) return false;
+    if (isRefusedFor(refused, 'no-such-role')) return false;
     // A missing login refuses every role with the same message; an existing one reports the missing role.
     const unknown = await refusalOf(this.#logins.asRole('nobody', nothing));
-    if (unknown !== undefined && NO_ROLE.test(unknown.message)) throw refused;
+    if (isRefusedFor(unknown, 'no-such-role')) throw refused;
     return false;
   }
 
@@ -181,8 +182,6 @@ export class OpenBaoClient implements OpenBao {
     return (this.#standIn?.sleep ?? sleep)(milliseconds, this.#target.signal);
   }
 }
-
-const NO_ROLE = /invalid role name/i;
 
 /** The failure of a login that was refused; undefined for one that was not. */
 async function refusalOf(attempt: Promise<void>): Promise<Failure | undefined> {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { command } from '../../advice/actions.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { asFailure, Failure, sentence, withoutStop } from '../../base/failure.ts';
 import type { Finding } from '../../kube/conditions.ts';
@@ -183,7 +184,7 @@ const AVAILABLE: Finding = {
   type,
   status: 'True',
   reason: 'Available',
-  message: 'kubectl openbao login --emergency gives the token of an administrator',
+  message: `${command('logIn', { emergency: true })} gives the token of an administrator`,
 };
 const SWITCHED_OFF: Finding = {
   type,
@@ -197,5 +198,5 @@ const NOT_SWITCHED_OFF: Finding = {
   reason: 'NotSwitchedOff',
   message:
     'spec.emergencyLogin is false, but the operator cannot remove the login from OpenBao. Remove it yourself: ' +
-    `bao policy delete ${EMERGENCY.policy} && bao delete ${rolePath(EMERGENCY.role)}`,
+    command('deleteLogin', { policy: EMERGENCY.policy, role: rolePath(EMERGENCY.role) }),
 };

@@ -130,7 +130,7 @@ export class ClusterLogins implements Logins {
       if (!(error instanceof Failure) || error.code !== 'login-refused') throw error;
       // The usual hints for a refused login are about the roles of JWT methods.
       const hint = adminTokenHint(this.#target.names);
-      throw new Failure(error.code, error.message, { cause: error, hint });
+      throw error.with({ cause: error, hint });
     }
   }
 

@@ -41,7 +41,7 @@ test('a cluster that refuses the operator is left alone for some seconds', async
   const { findings } = await maintainRaft(ctx, around);
   expect(findings).toMatchObject([{ status: 'False', reason: 'LoginRefused' }]);
   expect(findings[0]?.message).toContain(
-    'bao token create -orphan -ttl=1h -field=token | kubectl create secret generic bao-admin-token --namespace=',
+    'bao token create -orphan -ttl=1h -field=token | kubectl create secret generic bao-admin-token --from-file=token=/dev/stdin --namespace=',
   );
   kube.operator.maintenanceSchedule.markStored(ctx.cluster.metadata);
   expect(await maintainRaft(ctx, around)).toMatchObject({ findings: [], requeueAfter: 10_000 });

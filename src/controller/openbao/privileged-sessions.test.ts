@@ -56,7 +56,9 @@ describe('the rights for a rotation', () => {
     const { kube, openbao } = withLogins({}, { released: true, adminPolicy: 'unknown' });
     await expect(openbao.withRotationSession(rotate)).rejects.toMatchObject({
       code: 'server-forbidden',
-      hint: expect.stringContaining('kubectl create secret generic bao-admin-token --namespace=team'),
+      hint: expect.stringContaining(
+        'kubectl create secret generic bao-admin-token --from-file=token=/dev/stdin --namespace=team',
+      ),
     });
     expect(kube.openbao.read(`${ROLES}upgrade`)?.token_policies).toEqual([]);
     giveAdminToken(kube, 's.expired');

@@ -1,8 +1,10 @@
 import * as z from 'zod';
+import { isRefusedFor } from '../../openbao/refusal.ts';
+import { command } from '../../advice/actions.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Finding } from '../../kube/conditions.ts';
 import type { ServerState } from '../../openbao/state.ts';
-import { memberNames, RAFT_PORT, volumeOf, type ClusterNames } from '../../model/names.ts';
+import { memberNames, RAFT_PORT, type ClusterNames } from '../../model/names.ts';
 import type { Peer, Send } from '../model/openbao.ts';
 
 const configurationSchema = z.object({
@@ -71,10 +73,9 @@ export function joinedFinding(
       message: 'all members that are ready belong to the Raft cluster',
     };
   }
-  const objects = outsiders.map((member) => `pvc/${volumeOf(member)} pod/${member}`).join(' ');
   const message =
     `${outsiders.join(' and ')}: removed from the Raft cluster, and running again with stale data. Delete their volumes, so that ` +
-    `they rejoin: kubectl delete ${objects}`;
+    `they rejoin: ${command('deleteMembers', { pods: outsiders })}`;
   return { type, status: 'False', reason: 'NotJoined', message };
 }
 
@@ -84,7 +85,7 @@ export function behindFinding(behind: readonly string[]): Finding | undefined {
   if (first === undefined) return undefined;
   const message =
     `${behind.join(' and ')}: behind the leader, and no help to the quorum. Drain no node. If this lasts, check that members reach ` +
-    `each other at port ${RAFT_PORT}, and see kubectl logs ${first}`;
+    `each other at port ${RAFT_PORT}, and see ${command('showPodLog', { pod: first })}`;
   return { type: MEMBERS_JOINED, status: 'Unknown', reason: 'Behind', message };
 }
 
@@ -197,14 +198,12 @@ export async function takeStep(
     try {
       await send('POST', `sys/storage/raft/${step.action}`, { server_id: id });
     } catch (error) {
-      if (!(error instanceof Failure && ALREADY_REQUESTED.test(error.message))) throw error;
+      // Autopilot has noted the change, and has not made it yet.
+      if (!isRefusedFor(error, 'voter-change-requested')) throw error;
     }
   }
   return DESCRIPTIONS[step.action];
 }
-
-/** Autopilot has noted it, and has not done it yet. */
-const ALREADY_REQUESTED = /server is (not|already) a non-voter/;
 
 const DESCRIPTIONS: Readonly<Record<RaftStep['action'], string>> = {
   promote: 'promoting members to voters',
@@ -224,7 +223,7 @@ export function splitFindings(states: readonly ServerState[]): Finding[] {
   const last = pods.at(-1) ?? '';
   const message =
     `${pods.join(' and ')} are leaders of separate Raft clusters with different data. Decide which data to keep, then delete the ` +
-    `volume and pod of the other members, so that they rejoin. For ${last}: kubectl delete pvc/${volumeOf(last)} pod/${last}`;
+    `volume and pod of the other members, so that they rejoin. For ${last}: ${command('deleteMembers', { pods: [last] })}`;
   const finding = { reason: 'SeveralClusters', message } as const;
   return [
     { type: 'Stalled', status: 'True', ...finding },

@@ -1,3 +1,4 @@
+import { command } from '../../advice/actions.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { Secret, type Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -10,7 +11,7 @@ import type { ServerState } from '../../openbao/state.ts';
 import { commandOf, describeSteps } from '../../archive/describe-fit.ts';
 import { serverSideOf } from '../../archive/fit.ts';
 import { phaseStart, type RestoreReadContext } from './context.ts';
-import { execIn, isReplaced, type Servers } from './members.ts';
+import { isReplaced, type Servers } from './members.ts';
 
 /**
  * External servers: the operator only replaces their data, and the user does the rest. Observed with the official chart, three members
@@ -64,7 +65,8 @@ export const EXTERNAL: Servers = {
     const failure = asFailure(error);
     if (failure.code === 'restore-dropped') return { failure };
     const states = await ctx.openbao.readStates().catch(() => []);
-    return { failure, userTask: stepsTask(ctx, states) ?? unsealTask(ctx, states) ?? failure.message };
+    const task = stepsTask(ctx, states) ?? unsealTask(ctx, states);
+    return { failure, userTask: task ?? failure.message, isTaskUnknown: task === undefined };
   },
 };
 
@@ -94,7 +96,7 @@ function stepsTask(ctx: RestoreReadContext, states: readonly ServerState[]): str
   const lines = describeSteps(steps, { backup: { sealType }, servers: { product } });
   const commands = steps
     .flatMap((step) => commandOf(step, product) ?? [])
-    .flatMap((command) => waiting.map(({ address }) => commandAt(ctx, address, command)));
+    .flatMap((bao) => waiting.map(({ address }) => commandAt(ctx, address, bao)));
   const list = lines.map((line, index) => `(${index + 1}) ${line}`).join(' ');
   return `the data is restored, and ${waiting.length} of ${states.length} servers need these steps. ${list}${commands.length > 0 ? `. That is: ${commands.join('; ')}` : ''}`;
 }
@@ -103,7 +105,7 @@ function stepsTask(ctx: RestoreReadContext, states: readonly ServerState[]): str
 function unsealTask(ctx: RestoreReadContext, states: readonly ServerState[]): string | undefined {
   const sealed = states.filter(({ role }) => role === 'sealed');
   if (sealed.length === 0) return undefined;
-  const commands = sealed.map(({ address }) => commandAt(ctx, address, 'bao operator unseal'));
+  const commands = sealed.map(({ address }) => commandAt(ctx, address, command('unseal', {})));
   return (
     `${sealed.length} of ${states.length} servers are sealed. Unseal each of them with the unseal keys of the cluster that was backed ` +
     `up: ${commands.join('; ')}`
@@ -130,7 +132,7 @@ function restartTask(ctx: RestoreReadContext, states: readonly ServerState[]): s
   const { name, namespace } = next.metadata;
   return (
     `the data is restored, but ${name} still applies policies and mounts from before. Restart it, and unseal it if it does not unseal ` +
-    `itself: kubectl delete pod ${name} --namespace=${namespace}`
+    `itself: ${command('deletePods', { pods: [name] }, namespace)}`
   );
 }
 
@@ -145,10 +147,10 @@ function hasStartedSince({ status }: Stored<Pod>, time: Date, wasForced: boolean
 }
 
 /** A command for a server: as one line where its pod is known. */
-function commandAt(ctx: RestoreReadContext, address: string, command: string): string {
+function commandAt(ctx: RestoreReadContext, address: string, bao: string): string {
   const pod = podAt(ctx, address);
-  if (pod === undefined) return `on ${address}, ${command}`;
-  return execIn({ name: pod.metadata.name, namespace: ctx.names.namespace }, command);
+  if (pod === undefined) return `on ${address}, ${bao}`;
+  return command('runInPod', { pod: pod.metadata.name, command: bao }, ctx.names.namespace);
 }
 
 /** The pod behind an address, which names it or has its IP address; undefined where the operator does not see it. */

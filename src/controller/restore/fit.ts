@@ -1,3 +1,4 @@
+import { command } from '../../advice/actions.ts';
 import { describeMisfit } from '../../archive/describe-fit.ts';
 import { fitOf, type BackupSide, type Fit, type Misfit } from '../../archive/fit.ts';
 import type { Observed } from './observed.ts';
@@ -42,5 +43,5 @@ function whyKeyIsMissing(reason: Misfit, seen: Observed): string | undefined {
   const lacking = [sealKeyId, rootSealKeyId]
     .filter((id) => id !== '' && !sealKeyIds.includes(id))
     .join(' and ');
-  return `the backup needs seal key ${lacking}, but ${uses}. Add that key with kubectl openbao seal-key load FILE --add, or restore into a new cluster that has it`;
+  return `the backup needs seal key ${lacking}, but ${uses}. Add that key with ${command('loadSealKey', { fromFile: true, add: true })}, or restore into a new cluster that has it`;
 }

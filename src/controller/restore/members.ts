@@ -1,3 +1,4 @@
+import { command } from '../../advice/actions.ts';
 import type { RestoreSpec } from '../../api/restore.ts';
 import { asFailure } from '../../base/failure.ts';
 import type { RestoreMarker } from '../../openbao/restore-marker.ts';
@@ -92,21 +93,13 @@ export async function isReplaced(
 function migrationTask({ names }: RestoreReadContext, states: readonly ServerState[]): string | undefined {
   const waiting = states.filter(({ seal }) => seal?.migration === true);
   if (waiting.length === 0) return undefined;
-  const unseal = `bao operator unseal -migrate -ca-cert=${PATHS.tls}/ca.crt`;
+  const unseal = command('unseal', { migrate: true, caFile: `${PATHS.tls}/ca.crt` });
   const commands = waiting.map(({ address }) => {
     const [pod = ''] = new URL(address).hostname.split('.');
-    return execIn({ name: pod, namespace: names.namespace }, unseal);
+    return command('runInPod', { pod, command: unseal }, names.namespace);
   });
   return (
     `the backup is of a Shamir seal, and ${waiting.length} of ${states.length} members are sealed. Enter the unseal keys of the ` +
     `cluster that was backed up, one for each run: ${commands.join('; ')}`
   );
-}
-
-/** The kubectl command that runs `command` in a server's pod. */
-export function execIn(
-  { name, namespace }: { readonly name: string; readonly namespace: string },
-  command: string,
-): string {
-  return `kubectl exec -it ${name} --namespace=${namespace} -- ${command}`;
 }

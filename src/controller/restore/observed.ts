@@ -60,6 +60,8 @@ export interface Observed {
   readonly starting?: string | undefined;
   /** What the user has to do before all servers serve the restored data, with the command. */
   readonly userTask?: string | undefined;
+  /** Whether {@link userTask} only repeats the failure, and names no command. */
+  readonly isTaskUnknown?: boolean;
   /** Whether the operator can log in to the restored data; true if it needs no login. */
   readonly hasAccess?: boolean;
 }

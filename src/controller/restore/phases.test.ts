@@ -159,7 +159,7 @@ test.each<[string, Partial<Observed>]>([
   [
     'Completed: restored a.snap. Log in again: users, policies and tokens are now the ones from the backup. The operator can no longer ' +
       'log in. Give it the token of an administrator, which it uses once to create its login: bao token create -orphan -ttl=1h -field=token | kubectl create secret ' +
-      'generic bao-admin-token --namespace=team --from-file=token=/dev/stdin',
+      'generic bao-admin-token --from-file=token=/dev/stdin --namespace=team',
     { job: REPLACED, hasAccess: false },
   ],
 ])('a restore that is Settling: %s', (expected, seen) => {

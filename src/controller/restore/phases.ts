@@ -274,8 +274,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     {
       when: ({ userTask, elapsed }) => userTask !== undefined && elapsed <= USER_TIMEOUT,
       message: ({ userTask = '' }) => userTask,
-      // A task that only repeats the failure names no command.
-      keep: ({ userTask, failure }) => (userTask === failure?.message ? {} : { waitingForUser: true }),
+      keep: ({ isTaskUnknown }) => (isTaskUnknown ? {} : { waitingForUser: true }),
     },
     {
       when: ({ failure, elapsed }) => failure !== undefined && elapsed <= APPLY_DELAY,

@@ -1,3 +1,4 @@
+import { command } from '../../advice/actions.ts';
 import { delaysRestores, mayNeedOldKey, type Rotation } from '../../seal-keys/rotation.ts';
 import { retiredKeyFor, rotationIn, usableRetiredKeys } from '../../seal-keys/keys.ts';
 import { readSealSecret } from '../model/secrets.ts';
@@ -27,7 +28,7 @@ function whyMembersLack(needed: string, rotation: Rotation | undefined): string 
   if (rotation !== undefined && rotation.from !== needed) {
     return (
       `the backup needs seal key ${needed}, the data may still need ${rotation.from}, and OpenBao takes only one earlier key. Delete ` +
-      'this OpenBaoRestore, and let the rotation end first: kubectl openbao seal-key rotate'
+      `this OpenBaoRestore, and let the rotation end first: ${command('rotateSealKey', {})}`
     );
   }
   return rotation?.phase === 'AwaitingRestore'

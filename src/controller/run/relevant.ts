@@ -22,7 +22,13 @@ export function ofApplied(object: Stored<KubeObject>): object {
 /** Much of the stored status is input for the next reconcile. Messages and the summary of the members are not. */
 export function ofCluster(cluster: Stored<OpenBaoCluster>): object {
   const { status = {} } = cluster;
-  const summary = { members: undefined, replicas: undefined, leader: undefined, sealed: undefined };
+  const summary = {
+    members: undefined,
+    replicas: undefined,
+    readyReplicas: undefined,
+    leader: undefined,
+    sealed: undefined,
+  };
   const conditions = status.conditions?.map((condition) => ({ ...condition, message: undefined }));
   return { ...ofApplied(cluster), status: { ...status, ...summary, conditions } };
 }

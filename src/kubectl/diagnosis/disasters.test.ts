@@ -92,6 +92,40 @@ test('a cluster that waits for a choice has the command for it', () => {
   expect(commandsOf(attention)).toEqual([`annotate openbaocluster prod --overwrite ${annotation}=KEY`]);
 });
 
+test.each([
+  [{ awaitsChoice: true }, /^annotate openbaocluster prod .*=KEY$/],
+  [{}, /^describe openbaocluster prod$/],
+])(
+  'with status.initFrom %j, a choice is offered by that field, and the message is shown whole',
+  (initFrom, command) => {
+    const message = `To choose: openbao.org/init-from-${stateOf('prod').cluster.metadata.uid}=KEY\nmore`;
+    const init = { ...condition('Initialized', 'False', 'SourceUnusable'), message };
+    const { attention } = day({ conditions: [...WAITING, init], initFrom }, { pods: [] });
+    expect([attention[0]?.says, commandsOf(attention)]).toEqual([message, [expect.stringMatching(command)]]);
+  },
+);
+
+test.each([
+  [
+    'refused. Create it',
+    /^refused\. Create it\. Run these commands in the shell of `kubectl openbao login prod --namespace=prod`/,
+  ],
+  [undefined, /^refused\. Create it:\nbao write x\. Run these/],
+])(
+  'a refused login with the loginProblem %j is described by that, or else by the whole message',
+  (loginProblem, says) => {
+    const refused = {
+      ...condition('BackupReady', 'False', 'PolicyMissing'),
+      message: 'refused. Create it:\nbao write x',
+    };
+    expect(
+      day({ conditions: [READY, refused], backup: { loginAudience: 'a', loginProblem } }).attention,
+    ).toEqual([
+      { says: expect.stringMatching(says), commands: [expect.stringContaining('bao policy write backup')] },
+    ]);
+  },
+);
+
 test('a cluster that is being restored needs no attention', () => {
   const { state, hints } = day({ conditions: [...WAITING, condition('Initialized', 'False', 'Restoring')] });
   expect([state, commandsOf(hints)]).toEqual(['not ready yet', [expect.stringMatching(/^wait --for=/)]]);
@@ -217,7 +251,7 @@ test('KEYFILE-5: suspended backups and a missing administrator are hints, and no
       'openbao login --emergency prod',
     ],
   ]);
-  const text = describeCluster(overview, now);
+  const text = String(describeCluster(overview, now));
   expect(text).toMatch(
     /\nNote +The Secret prod-admin does not exist[^]*\n +kubectl openbao login --emergency prod/,
   );
@@ -243,7 +277,7 @@ function withBrokenPod(metadata: object, conditions: object[]): string {
         }
       : pod,
   );
-  return describeCluster(day({}, { pods: changed as never }), now).replace(/\s+/g, ' ');
+  return String(describeCluster(day({}, { pods: changed as never }), now)).replace(/\s+/g, ' ');
 }
 
 test('a member that a finalizer holds is Terminating, and not sealed', () => {

@@ -1,17 +1,16 @@
+import { wordAdvice, type Advice, type WordedAdvice } from '../../advice/advice.ts';
+import { attentionFor, hintsFor } from '../../advice/attention.ts';
+import { recentRestores } from '../../advice/on-restores.ts';
+import { adviceSubject } from '../../advice/subject.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
 import { isTrue } from '../../kube/conditions.ts';
 import type { Stored } from '../../kube/object.ts';
 import { failedRuns } from '../../health/history.ts';
-import { observeMembers, type Member } from '../../model/members.ts';
-import { memberSets, namesOf } from '../../model/names.ts';
+import type { Member } from '../../model/members.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { shownSpecOf, type ShownSpec } from '../../model/shown-spec.ts';
-import { adviceFor } from './advice.ts';
-import { hintOnReadiness, hintsFor } from './hints.ts';
-import { recentRestores } from './restores.ts';
-import { stalenessOf, type Staleness } from './staleness.ts';
-import type { Advice } from './subject.ts';
+import { adviceOnStaleness, stalenessOf, type Staleness } from './staleness.ts';
 
 /** The summary of a cluster that `status` prints, also as JSON. Times are as in the API. */
 export interface Overview {
@@ -37,9 +36,9 @@ export interface Overview {
   /** The restore that is running, or has ended within a day. */
   readonly restore:
     (Pick<RestoreStatus, 'phase' | 'phaseTime' | 'key' | 'message'> & { readonly name: string }) | undefined;
-  readonly attention: readonly Advice[];
+  readonly attention: readonly WordedAdvice[];
   /** Commands for what may be intended, or passes by itself. */
-  readonly hints: readonly Advice[];
+  readonly hints: readonly WordedAdvice[];
   /** Kinds that the user may not list. */
   readonly unseen: readonly string[];
   readonly unchecked: readonly Unchecked[];
@@ -92,16 +91,12 @@ export interface Backups extends Pick<
 
 /** Summarizes a cluster, with what needs attention. */
 export function overviewOf(state: ClusterState): Overview {
-  const { cluster, pods, now, unseen } = state;
+  const { cluster, unseen, typed } = state;
   const { name, namespace } = cluster.metadata;
-  const { status = {} } = cluster;
-  const { backup, external } = shownSpecOf(cluster);
-  const sets = external === undefined ? memberSets(name) : [];
-  const members = sets.flatMap((set) =>
-    observeMembers(namesOf(cluster, set), pods, { updateRevision: undefined, now }),
-  );
+  const subject = adviceSubject(state);
+  const { spec, status, members } = subject;
   const restore = recentRestores(state).at(-1);
-  const attention = adviceFor(state, members);
+  const attention = attentionIn(state);
   const stale = stalenessOf(state);
   const servers = serversOf(state, members);
   const isReady = stale === undefined && isTrue(status.conditions, 'Ready') && !lacksLeader(servers, unseen);
@@ -112,15 +107,20 @@ export function overviewOf(state: ClusterState): Overview {
     version: status.version,
     ...servers,
     certificateExpiry: status.certificateExpiry,
-    backups: backup && backupsOf(backup, status.backup ?? {}),
+    backups: spec.backup && backupsOf(spec.backup, status.backup ?? {}),
     upgrade: status.upgrade,
     restore: restore && restoreOf(restore),
-    attention,
-    hints: [...hintOnReadiness(state, attention), ...hintsFor(state)],
+    attention: attention.map((advice) => wordAdvice(advice, typed)),
+    hints: hintsFor(subject, attention.length > 0).map((hint) => wordAdvice(hint, typed)),
     unseen,
     unchecked: uncheckedIn(state),
     stale,
   };
+}
+
+/** What needs attention, the most urgent first: a stale status comes before all that it says. */
+export function attentionIn(state: ClusterState): Advice[] {
+  return [...adviceOnStaleness(state), ...attentionFor(adviceSubject(state))];
 }
 
 /** The pods show a restart before the condition `Ready` does. */

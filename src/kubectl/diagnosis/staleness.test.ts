@@ -34,7 +34,7 @@ test('a cluster is not healthy while the operator is down or absent', () => {
   });
   expect(down).toMatchObject({ state: 'needs attention', stale: 'OperatorDown' });
   expect(down.attention[0]?.commands[0]).toBe('kubectl describe deployment op --namespace=ops');
-  expect(describeCluster(down, now)).toMatch(/^Status +stale: the operator is down$/m);
+  expect(String(describeCluster(down, now))).toMatch(/^Status +stale: the operator is down$/m);
   expect(overview({ operator: { state: 'absent' } })).toMatchObject({
     state: 'needs attention',
     stale: 'OperatorAbsent',
@@ -59,7 +59,7 @@ test('a cluster that the operator has never processed needs attention', () => {
 
 test('a user who cannot see the operator is informed, and warned if the next run is long past', () => {
   const operator = { state: 'unknown' } as const;
-  expect(describeCluster(overview({ operator }), now)).toMatch(
+  expect(String(describeCluster(overview({ operator }), now))).toMatch(
     /: healthy\n[^]*Unchecked whether the operator runs/,
   );
   const withNextRun = (seconds: number) =>

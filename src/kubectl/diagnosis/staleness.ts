@@ -1,9 +1,10 @@
 import type { V1ObjectMeta } from '@kubernetes/client-node';
+import { action } from '../../advice/actions.ts';
+import type { Advice } from '../../advice/advice.ts';
+import { GRACE_PERIOD } from '../../advice/subject.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { Stored, Wire } from '../../kube/object.ts';
-import { flagsTo, kubectlCommand } from '../connection/access.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
-import { GRACE_PERIOD, type Advice, type Subject } from './subject.ts';
 
 /** Why the status of a cluster may not describe the present. */
 export type Staleness = 'OperatorDown' | 'OperatorAbsent' | 'GenerationNotObserved' | 'NotUpdated';
@@ -23,18 +24,18 @@ export function stalenessOf({ cluster, operator, now }: ClusterState): Staleness
 }
 
 /** Advice on a stale status. A change within the grace period needs none. */
-export function adviceOnStaleness(state: ClusterState, { kubectl }: Subject): Advice[] {
-  const { cluster, operator, typed, now } = state;
-  const logs = [kubectl('openbao logs --from=operator')];
+export function adviceOnStaleness(state: ClusterState): Advice[] {
+  const { cluster, operator, now } = state;
+  const logs = [action('showOperatorLog', {})];
   const effect = 'This status is stale, and no change or restore is processed.';
   if (operator.state === 'down') {
     const { namespace, name } = operator;
     return [
       {
         says: `The operator is down: the Deployment ${name} in the namespace ${namespace} has no available pod. ${effect}`,
-        commands: [
-          kubectlCommand({ typed: flagsTo(namespace, typed) }, `describe deployment ${name}`),
-          kubectl(`openbao logs --from=operator --operator-namespace=${namespace}`),
+        actions: [
+          action('describeOperator', { deployment: name, namespace }),
+          action('showOperatorLog', { namespace }),
         ],
       },
     ];
@@ -42,16 +43,16 @@ export function adviceOnStaleness(state: ClusterState, { kubectl }: Subject): Ad
   const staleness = stalenessOf(state);
   if (staleness === 'OperatorAbsent') {
     const says = `No operator is installed for this namespace. ${effect} Install its Helm chart, or add the namespace to watchNamespaces.`;
-    return [{ says, commands: [] }];
+    return [{ says, actions: [] }];
   }
   if (staleness === 'NotUpdated') {
     const says = 'The operator has not updated this status since the last scheduled backup: it may be down.';
-    return [{ says, commands: logs }];
+    return [{ says, actions: logs }];
   }
   if (staleness === undefined || now.getTime() - lastChange(cluster) < GRACE_PERIOD) return [];
   const says =
     'The operator has not processed the current spec: it does not run, or serves other namespaces.';
-  return [{ says, commands: logs }];
+  return [{ says, actions: logs }];
 }
 
 /** When the spec was last written, in milliseconds since the epoch. */

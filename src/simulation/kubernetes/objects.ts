@@ -31,11 +31,14 @@ export class Refusal extends Error {
   readonly code: number;
   /** Empty for an internal error. */
   readonly reason: string;
+  /** The fields that are invalid. */
+  readonly fields: readonly string[];
 
-  constructor(code: number, reason: string, message: string) {
+  constructor(code: number, reason: string, message: string, fields: readonly string[] = []) {
     super(message);
     this.code = code;
     this.reason = reason;
+    this.fields = fields;
   }
 }
 

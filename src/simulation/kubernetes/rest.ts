@@ -66,8 +66,9 @@ export function refusing(serve: () => HttpResponse): HttpResponse {
     return serve();
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
-    const { code, reason, message } = error;
-    return responseWith(code, { kind: 'Status', code, reason: reason || undefined, message });
+    const { code, reason, message, fields } = error;
+    const details = fields.length === 0 ? undefined : { causes: fields.map((field) => ({ field })) };
+    return responseWith(code, { kind: 'Status', code, reason: reason || undefined, message, details });
   }
 }
 

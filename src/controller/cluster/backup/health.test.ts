@@ -455,7 +455,9 @@ describe('a cluster that has no backup yet', () => {
 
   test('points out its predecessor before the first backup', async () => {
     expect(await listed('99999999-0000')).toMatch(
-      new RegExp(`^True Undecided.*2 backup.*\n.*restore bao .*--backup=${made(2).key}\n.*backup bao`),
+      new RegExp(
+        `^True Undecided.*2 backup.*\n.*restore bao --backup=${made(2).key} --namespace=team\n.*backup bao`,
+      ),
     );
   });
 

@@ -13,7 +13,7 @@ import { isRunning, outcomesOf, isCounted } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
-import { failedAtServer, loginFinding } from './login.ts';
+import { failedAtServer, loginIn, type TriedLogin } from './login.ts';
 import { executorInput } from './objects.ts';
 import type { ObservedBackups } from './observe.ts';
 import type { Step } from './steps.ts';
@@ -28,7 +28,7 @@ const [INVENTORY_TTL, MAX_TTL] = [300, 3_600];
 const START_SPREAD = 3 * 60_000;
 
 interface InventoryPlan {
-  readonly triedLogin: Finding | undefined;
+  readonly triedLogin: TriedLogin | undefined;
   readonly steps: readonly Step[];
 }
 
@@ -42,7 +42,7 @@ export function planInventory(
   const firstCheck = inventoryJob(ctx, observed, isTried ? 'check' : 'list');
   const triedLogin = isTried ? lastLogin(ctx, observed, firstCheck) : undefined;
   if (isBlocked(ctx, observed)) return { triedLogin, steps: [] };
-  const isChecked = isListed(status) && (!isTried || triedLogin?.status === 'True');
+  const isChecked = isListed(status) && (!isTried || triedLogin?.finding.status === 'True');
   const job = isChecked ? dueListing(ctx, observed, status) : dueCheck(ctx, observed, firstCheck);
   return {
     triedLogin,
@@ -154,15 +154,14 @@ function lastLogin(
   ctx: ReadContext,
   { spec, backups, inventories }: ObservedBackups,
   check: KubeManifest<Job>,
-): Finding | undefined {
+): TriedLogin | undefined {
   const { status = {}, metadata } = ctx.cluster;
   const before = status.conditions?.find(({ type }) => type === BACKUP_LOGIN);
   const isCurrent = before?.observedGeneration === metadata.generation;
   const checks = outcomesOf(inventories.filter((run) => hasSameDigest(run.job, check)));
   const logins = outcomesOf(backups).filter(({ failure }) => ABOUT_LOGIN.has(failure?.code));
   const uncounted = uncountedOutcomes(status.backup ?? {}, [...checks, ...logins]);
-  const found = [...(isCurrent ? [] : checks), ...uncounted].map((outcome) =>
-    loginFinding(ctx, spec, outcome),
-  );
-  return found.findLast((finding) => finding !== undefined) ?? (isCurrent ? (before as Finding) : undefined);
+  const found = [...(isCurrent ? [] : checks), ...uncounted].map((outcome) => loginIn(ctx, spec, outcome));
+  const stored = { finding: before as Finding, problem: status.backup?.loginProblem };
+  return found.findLast((login) => login !== undefined) ?? (isCurrent ? stored : undefined);
 }

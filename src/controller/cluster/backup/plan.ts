@@ -1,10 +1,10 @@
-import type { Finding } from '../../../kube/conditions.ts';
 import type { SealKeys } from '../../../seal-keys/keys.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { appliesObjects, type Mode } from '../mode.ts';
 import { addCopies, planCopies } from './copies.ts';
 import { updateHistory, type History } from './history.ts';
 import { planInventory } from './inventory.ts';
+import type { TriedLogin } from './login.ts';
 import type { ObservedBackups } from './observe.ts';
 import { addRehearsals, planRehearsals } from './rehearsals.ts';
 import { handOverSteps, outdatedSteps, outlivedSteps } from './stale-jobs.ts';
@@ -23,7 +23,7 @@ export interface BackupFacts {
 /** The next `status.backup` with its events, and the changes to make. */
 export interface BackupPlan extends History {
   /** The result of the last Job that tried the login; undefined if the operator checks the role itself. */
-  readonly triedLogin: Finding | undefined;
+  readonly triedLogin: TriedLogin | undefined;
   /** When a backup that was missed is made, in milliseconds since 1970. */
   readonly retryAt?: number | undefined;
   /** Whether the operator makes a first backup ahead of the schedule. */

@@ -1,5 +1,6 @@
 import { sentence, type Failure } from '../../../base/failure.ts';
 import type { Finding } from '../../../kube/conditions.ts';
+import { isRefusal } from '../../../kube/failure.ts';
 
 /** Something that Kubernetes has rejected, which stops nothing else. */
 export interface Refusal {
@@ -12,7 +13,8 @@ export interface Refusal {
 export function refusedFindings(refused: readonly Refusal[]): Finding[] {
   const first = refused.filter(({ type }, index) => refused.findIndex((one) => one.type === type) === index);
   return first.map(({ type, failure }) => {
-    const isSchedule = /spec\.(schedule|timeZone)/.test(failure.message);
+    const fields = isRefusal(failure, 'Invalid') ? failure.fields : [];
+    const isSchedule = fields.some((field) => field === 'spec.schedule' || field === 'spec.timeZone');
     const reason = isSchedule ? 'ScheduleNotValid' : 'Refused';
     return { type, status: 'False', reason, message: sentence(failure) };
   });

@@ -9,10 +9,15 @@ import { Refusal } from '../../../simulation/kubernetes/objects.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
 /** Has Kubernetes refuse to write objects of a kind. */
-function refuse(kube: OperatorFixture, refused: Kind<KubeObject>, message: string): void {
+function refuse(
+  kube: OperatorFixture,
+  refused: Kind<KubeObject>,
+  message: string,
+  fields: string[] = [],
+): void {
   kube.beforeRequest = ({ verb, kind }) => {
     if (kind === refused.kind && ['apply', 'create'].includes(verb))
-      throw new Refusal(422, 'Invalid', message);
+      throw new Refusal(422, 'Invalid', message, fields);
   };
 }
 
@@ -37,13 +42,18 @@ const conditionIn = (kube: OperatorFixture, wanted: string) =>
   kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === wanted);
 
 test.each([
-  ['spec.timeZone: Invalid value: "us/eastern": unknown time zone us/eastern', 'ScheduleNotValid'],
-  ['denied by a policy', 'Refused'],
-])('members are changed although Kubernetes refuses the CronJob: %s', async (words, reason) => {
+  [
+    'spec.timeZone: Invalid value: "us/eastern": unknown time zone us/eastern',
+    ['spec.timeZone'],
+    'ScheduleNotValid',
+  ],
+  ['denied by a policy', [], 'Refused'],
+  ['a policy for spec.schedule wants a label', [], 'Refused'],
+])('members are changed although Kubernetes refuses the CronJob: %s', async (words, fields, reason) => {
   const kube = await serving();
   const set = { namespace: 'team', name: 'bao' };
   kube.api.patchStatus(StatefulSet, set, { updateRevision: 'new' });
-  refuse(kube, CronJob, words);
+  refuse(kube, CronJob, words, fields);
   const changes = { backup: { timeout: '2h' }, podAnnotations: { team: 'x' } };
   kube.putCluster('bao', merge(SPEC, changes), { initialized: true });
   await kube.reconcile('bao');

@@ -1,21 +1,16 @@
+import { LOGIN_REASONS } from '../../../advice/backup-login.ts';
+import { intactFinding, predecessorFinding, retentionFinding } from '../../../advice/decisions.ts';
 import { backupSummary } from '../../../api/backup-state.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { isFailing } from '../../../health/copies.ts';
 import { ACCEPTED, type BackupStatus } from '../../../health/history.ts';
-import { isLoginTried, LOGIN_REASONS } from '../../../model/backup-login.ts';
-import { intactFinding } from '../../../health/intact.ts';
+import { isLoginTried } from '../../../model/backup-login.ts';
 import { restorableFinding } from '../../../health/rehearsals.ts';
 import type { SealKeys } from '../../../seal-keys/keys.ts';
 import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
 import { isActive } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
-import {
-  healthFinding,
-  predecessorFinding,
-  readyFinding,
-  retentionFinding,
-  unwantedFindings,
-} from '../../../health/conditions.ts';
+import { healthFinding, readyFinding, unwantedFindings } from '../../../health/conditions.ts';
 import { copiedFindings } from './copy-state.ts';
 import type { History } from './history.ts';
 import { untilListingAfterStart } from './inventory.ts';
@@ -53,6 +48,7 @@ export function unwantedReport({ cluster }: Pick<ReadContext, 'cluster'>): Backu
   const status = {
     ...before,
     summary: undefined,
+    loginProblem: undefined,
     nextRun: undefined,
     dueSince: undefined,
     rehearsal: undefined,
@@ -77,7 +73,7 @@ export function backupReport(
   around: Surroundings,
 ): BackupReport {
   const { operator, cluster, names } = ctx;
-  const { spec, stuck, backups, inventories, rehearsals } = observed;
+  const { spec, stuck, backups } = observed;
   const { status, events, triedLogin } = plan;
   const { sealKeys, checkedLogin, refused } = around;
   const { conditions, initFrom } = cluster.status ?? {};
@@ -85,7 +81,7 @@ export function backupReport(
   const ready = readyFinding(spec, status, {
     secrets: observed.secrets.problem,
     isLoginTried: isLoginTried(ctx.spec),
-    login: isLoginTried(ctx.spec) ? triedLogin : checkedLogin,
+    login: isLoginTried(ctx.spec) ? triedLogin?.finding : checkedLogin,
     stuck: stuck.backup ?? stuck.inventory,
     unapplied: observed.unapplied,
     storageBlocked: storageBlocked(ctx.spec),
@@ -100,7 +96,7 @@ export function backupReport(
     now: operator.now(),
   };
   const findings = [
-    ...(triedLogin ? [triedLogin] : []),
+    ...(triedLogin ? [triedLogin.finding] : []),
     ready,
     healthFinding(spec, status, health),
     ...heldFindings(ctx, observed, status),
@@ -110,22 +106,35 @@ export function backupReport(
     ...copiedFindings(ctx, status.copies),
     ...refusedFindings(refused),
   ];
-  const isBlocked = [ready.status === 'False', refused.length > 0, isCopyPending(status)].includes(true);
-  const loginAudience = LOGIN_REASONS.includes(ready.reason) ? operator.settings.audience : undefined;
-  const isUnderWay = [ready.status === 'Unknown', plan.isFirstOwed, backups.some(isActive)].includes(true);
+  const isUnderWay = ready.status === 'Unknown' || plan.isFirstOwed === true || backups.some(isActive);
   const waits = [untilListingAfterStart(ctx, status), (plan.retryAt ?? 0) - operator.now().getTime()];
   return {
-    status: { ...status, loginAudience, summary: backupSummary(findings, isUnderWay) },
+    status: { ...status, ...loginFields(ctx, ready, plan), summary: backupSummary(findings, isUnderWay) },
     events,
     findings,
-    needsPolling: isBlocked || [...backups, ...inventories, ...rehearsals].some(isActive),
+    needsPolling: needsPolling(observed, ready, status, refused),
     requeueAfter: Math.min(...waits.filter((wait) => wait > 0)),
   };
 }
 
-/** A copy is retried after a time, and its Secret is not watched. */
-function isCopyPending({ copies = [] }: BackupStatus): boolean {
-  return copies.some(({ reason, dueSince }) => isFailing(reason) || dueSince !== undefined);
+/** What the plugin needs to word the fix of a failing login itself. */
+function loginFields({ operator }: ReadContext, ready: Finding, { triedLogin }: BackupPlan): BackupStatus {
+  return {
+    loginAudience: LOGIN_REASONS.includes(ready.reason) ? operator.settings.audience : undefined,
+    loginProblem: triedLogin?.problem,
+  };
+}
+
+function needsPolling(
+  { backups, inventories, rehearsals }: ObservedBackups,
+  ready: Finding,
+  { copies = [] }: BackupStatus,
+  refused: readonly Refusal[],
+): boolean {
+  // A copy is retried after a time, and its Secret is not watched.
+  const isCopyPending = copies.some(({ reason, dueSince }) => isFailing(reason) || dueSince !== undefined);
+  const isBlocked = ready.status === 'False' || refused.length > 0 || isCopyPending;
+  return isBlocked || [...backups, ...inventories, ...rehearsals].some(isActive);
 }
 
 function heldFindings(

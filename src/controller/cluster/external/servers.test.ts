@@ -3,7 +3,7 @@ import type { Condition } from '../../../api/condition.ts';
 import { CronJob, Job, Secret } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import type { CannedResponse } from '../../../openbao/testing/replay-server.ts';
-import { partsOf } from '../../../model/testing/parts.ts';
+import { partsOf } from '../../../advice/testing/parts.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
@@ -198,6 +198,7 @@ test('a login that is refused is named with the commands that create it, and tri
   await kube.reconcile('backups');
   const { description, commands } = partsOf(conditionOf(kube, 'BackupReady')?.message ?? '');
   expect(description).toContain('invalid role name "backup"');
+  expect(`${kube.get(OpenBaoClusters, 'backups')?.status?.backup?.loginProblem ?? ''}:`).toBe(description);
   expect(kube.get(OpenBaoClusters, 'backups')?.status?.backup?.loginAudience).toBe('openbao-internal');
   expect(commands).toEqual([
     expect.stringContaining('bao auth enable -path=kubernetes kubernetes'),

@@ -3,7 +3,7 @@ import type { Failure } from '../../../base/failure.ts';
 import { isAboutCertificate } from '../../../base/network.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { readStates } from '../../../openbao/leader.ts';
-import type { ServerState } from '../../../openbao/state.ts';
+import { NOT_RAFT, type ServerState } from '../../../openbao/state.ts';
 import { tlsProblemOf } from '../../../openbao/tls.ts';
 import type { ReadContext } from '../../model/context.ts';
 
@@ -128,8 +128,8 @@ const TLS_DIAGNOSES = {
 } as const satisfies Record<string, Diagnosis>;
 
 function diagnoseFailure(failure: Failure | undefined): Diagnosis {
-  const [code, hint = ''] = [failure?.code, failure?.hint];
-  if (code === 'config') {
+  const { code, reason, hint = '' } = failure ?? {};
+  if (reason === NOT_RAFT) {
     const fix = 'Move its data to Raft storage (bao operator migrate): no other storage has snapshots';
     return { reason: 'NoSnapshots', fix };
   }

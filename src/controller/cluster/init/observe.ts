@@ -6,7 +6,7 @@ import type { Stored } from '../../../kube/object.ts';
 import type { Member } from '../../../model/members.ts';
 import { isPartOf, memberNames, memberSets } from '../../../model/names.ts';
 import { hasEnded, initRestoreName, isInitRestore, OpenBaoRestores } from '../../../model/restores.ts';
-import { digestOf, type SealKeys } from '../../../seal-keys/keys.ts';
+import { digestOf, LOADED, type SealKeys } from '../../../seal-keys/keys.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { OpenBao } from '../../model/openbao.ts';
 import { readSealKeys } from '../../model/secrets.ts';
@@ -16,7 +16,7 @@ import { observeSetUp, type SetUp } from '../set-up.ts';
 import { readPlaceholderId } from './placeholder.ts';
 import { observeSearches, type Search } from './search.ts';
 import { firstVolume, markOf, STARTING } from './state.ts';
-import { unlessKeyLoaded, verdictOf, type Verdict } from './verdict.ts';
+import { verdictOf, type Verdict } from './verdict.ts';
 
 /** A context that may also log in, to read the marker of a placeholder. */
 type InitReadContext = ReadContext & { readonly openbao: Pick<OpenBao, 'withSession'> };
@@ -56,7 +56,7 @@ export async function observeInit(ctx: InitReadContext): Promise<ObservedInit> {
   const inputs = [cluster.metadata.generation, key?.metadata.resourceVersion, searches[0]?.job];
   return {
     ...{ searches, sealKeys, restore, volume },
-    verdict: unlessKeyLoaded(ctx, verdictOf(ctx, searches, sealKeys), key),
+    verdict: verdictOf(ctx, searches, sealKeys, key?.metadata.annotations?.[LOADED] !== undefined),
     members: readMembers(ctx),
     leaving: leavingVolume(ctx),
     data: await readData(ctx, volume, restore),

@@ -159,6 +159,7 @@ describe('INIT-3: a cluster starts empty only if asked to, and only if there nev
   ])('after %s, a choice of the backup is offered only if it can help', async (_cause, more, isOffered) => {
     const kube = await searched({ ...failure('config'), ...more });
     expect(condition(kube)?.message.includes(`${CHOSEN_BACKUP}=KEY`)).toBe(isOffered);
+    expect(kube.get(OpenBaoClusters, 'bao')?.status?.initFrom?.awaitsChoice ?? false).toBe(isOffered);
   });
 
   test.each([

@@ -24,18 +24,20 @@ export function reportInit(
   podless?: string,
 ): StatusUpdate {
   const isDone = plan.act === 'finish';
-  const { reason, message: what } = steady(ctx, plan.verdict);
+  const { reason, message: what, awaitsChoice } = steady(ctx, plan.verdict);
   const problem = seen.members.find((member) => member.problem)?.problem ?? podless;
   const message =
     problem === undefined || isDone ? withEmptyNote(ctx, reason, what) : `${what}; first member: ${problem}`;
   const own: Finding = { type: INITIALIZED, status: isDone ? 'True' : 'False', reason, message };
   const isBlocked = !isDone && !isInitProgressing(own);
   const ready = seen.members.filter((member) => member.ready).length;
+  const found = foundIn(ctx, seen, plan);
   return {
     fields: {
       members: `${ready}/${ctx.spec.replicas}`,
       replicas: seen.members.length,
-      initFrom: foundIn(ctx, seen, plan),
+      readyReplicas: ready,
+      initFrom: found && { ...found, awaitsChoice },
     },
     findings: [own, ...standardFindings(seen, message, isBlocked)],
     events: eventsFor(ctx, own, isBlocked),
@@ -58,7 +60,7 @@ function steady(ctx: ReadContext, verdict: Verdict): Verdict {
   const before = initCondition(ctx);
   const isSameSpec = before?.observedGeneration === ctx.cluster.metadata.generation;
   return verdict.reason === 'Searching' && isSameSpec && REPEATED.has(before.reason)
-    ? (before as Verdict)
+    ? { ...(before as Verdict), awaitsChoice: ctx.cluster.status?.initFrom?.awaitsChoice }
     : verdict;
 }
 

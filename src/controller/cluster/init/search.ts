@@ -21,35 +21,33 @@ const SEARCH_TTL = 3_600;
 export interface Search extends NamedSource {
   /** The Job for the current spec and Secrets. */
   readonly job: KubeManifest<Job>;
-  /** The run of that name, which may be for earlier ones. */
+  /** The existing Job; may be from an older spec. */
   readonly previous: Run | undefined;
-  /** The same if it is current. */
+  /** The existing Job, if it is for the current spec and Secrets. */
   readonly run: Run | undefined;
   /** Why no Job can run. */
   readonly problem: string | undefined;
-  /** Why its pod does not start. */
+  /** Why the Job's pod does not start. */
   readonly stuck: string | undefined;
 }
 
-/** The search in the source, followed by those that its result calls for. Empty without `spec.initFrom`. */
+/** The search in the source, followed by the searches in other stores that its result calls for. Empty without `spec.initFrom`. */
 export async function observeSearches(ctx: ReadContext): Promise<Search[]> {
   const { names, spec } = ctx;
   if (spec.initFrom === undefined) return [];
   const named = sourceOf(ctx);
   const first = await observeSearch(ctx, named, names.search);
-  const others = (isUnused(first) ? besidesUnused(ctx, named) : besidesUsed(ctx, first))
+  const { key, before, asOf } = named.source;
+  const mayBeOlderThanLatest = foundBy(first) !== undefined && (key ?? before ?? asOf) !== undefined;
+  const others = (isUnused(first) ? fallbackSources(ctx, named) : sourcesToCheckForNewer(ctx, first))
     .map((source) => ({ source, field: named.field }))
-    .filter(
-      (other) =>
-        locationOf(ctx, other) !== locationOf(ctx, named) ||
-        (foundBy(first) !== undefined && isPinned(named.source)),
-    )
+    .filter((other) => mayBeOlderThanLatest || locationOf(ctx, other) !== locationOf(ctx, named))
     .map((other, index) => observeSearch(ctx, other, `${names.search}-${index + 1}`));
   return [first, ...(await Promise.all(others))];
 }
 
-/** The source may be new, emptied or outdated, while another store or the cluster's own folder has backups. */
-function besidesUnused(ctx: ReadContext, { source }: NamedSource): RestoreSource[] {
+/** Where else to look if the source never had a backup: it may be new, emptied or outdated, while another store or the cluster's own folder has backups. */
+function fallbackSources(ctx: ReadContext, { source }: NamedSource): RestoreSource[] {
   const { backup } = ctx.spec;
   if (backup === undefined) return [];
   const stores = [undefined, ...(backup.copies ?? []).map(({ name }) => name)];
@@ -58,10 +56,10 @@ function besidesUnused(ctx: ReadContext, { source }: NamedSource): RestoreSource
 }
 
 /**
- * A source that stays in Git after a move or a recovery has the data from before it, and the cluster's own folder all later data. A copy
- * keeps the backups that were deleted there.
+ * Where a newer backup than the source's may be. A source that stays in Git after a move or a recovery has only the data from before,
+ * and the cluster's own folder has all later data. A copy keeps backups that were deleted from the own folder.
  */
-function besidesUsed(ctx: ReadContext, first: Search): RestoreSource[] {
+function sourcesToCheckForNewer(ctx: ReadContext, first: Search): RestoreSource[] {
   const { backup, network } = ctx.spec;
   const { source } = first;
   if (confirmsShutdown(ctx, first)) return [{ ...source, key: undefined }];
@@ -70,7 +68,7 @@ function besidesUsed(ctx: ReadContext, first: Search): RestoreSource[] {
   return [...new Set([source.copy, undefined, ...copies])].map((copy) => ({ copy }));
 }
 
-/** Whether the annotation names the backup. */
+/** Whether a user has named the backup in the annotation. */
 export function isChosen(ctx: ReadContext): boolean {
   return Boolean(chosenKey(ctx));
 }
@@ -80,16 +78,11 @@ export function isAfterCreation({ cluster }: ReadContext, backup: FoundBackup | 
   return Date.parse(backup?.started ?? '') > Date.parse(cluster.metadata.creationTimestamp);
 }
 
-/** Whether the annotation ends the wait for an old cluster. That may have made a last backup since the message named this one. */
+/** Whether the annotation ends the wait for an old cluster. The old cluster may have made a last backup since the user chose. */
 export function confirmsShutdown(ctx: ReadContext, first: Search): boolean {
   const { initFrom, network } = ctx.spec;
   if (!isChosen(ctx) || network.isolated || initFrom?.source.key !== undefined) return false;
   return isAfterCreation(ctx, foundBy(first));
-}
-
-/** Whether a source may select another backup than the latest. */
-function isPinned({ key, before, asOf }: RestoreSource): boolean {
-  return (key ?? before ?? asOf) !== undefined;
 }
 
 /**
@@ -109,6 +102,7 @@ export function failureCode({ run }: Search): string | undefined {
   return run?.outcome && problemOf(run.outcome)?.code;
 }
 
+/** Whether a source is outside the cluster's own folder and its copies. */
 function isElsewhere({ names }: ReadContext, source: RestoreSource): boolean {
   const { target, namespace = names.namespace, cluster = names.cluster } = source;
   return target !== undefined || namespace !== names.namespace || cluster !== names.cluster;

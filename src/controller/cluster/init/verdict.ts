@@ -1,11 +1,9 @@
+import { command } from '../../../advice/actions.ts';
 import { choiceAnnotation, type INIT_CONDITIONS } from '../../../api/cluster/init-from.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
-import { shellWord } from '../../../base/shell.ts';
-import type { Secret } from '../../../kube/kinds.ts';
-import type { Stored } from '../../../kube/object.ts';
 import { problemOf } from '../../../health/job-outcome.ts';
 import { versionOf } from '../../../model/image-version.ts';
-import { LOADED, type SealKeys } from '../../../seal-keys/keys.ts';
+import type { SealKeys } from '../../../seal-keys/keys.ts';
 import { describeDoubt, doubtIn, isLostLater } from '../../../health/doubts.ts';
 import { backupName } from '../../../history/acceptance.ts';
 import { describeMisfit } from '../../../archive/describe-fit.ts';
@@ -34,28 +32,59 @@ export interface Verdict {
   readonly backup?: FoundBackup | undefined;
   /** The own folder, if it may have a later backup than `backup`. */
   readonly unchecked?: string | undefined;
+  /** Whether the wait ends once a user names a backup in the annotation. */
+  readonly awaitsChoice?: boolean | undefined;
 }
 
-/** What the searches allow: `Restoring`, `StartedEmpty`, or a reason to wait. */
-export function verdictOf(ctx: ReadContext, searches: readonly Search[], keys: SealKeys): Verdict {
+/**
+ * What the searches allow: `Restoring`, `StartedEmpty`, or the first reason to wait.
+ * @param isKeyLoaded whether a user has loaded a saved seal key
+ */
+export function verdictOf(
+  ctx: ReadContext,
+  searches: readonly Search[],
+  keys: SealKeys,
+  isKeyLoaded: boolean,
+): Verdict {
   const [first, ...others] = searches;
   if (first === undefined) return { reason: 'StartedEmpty', message: 'spec.initFrom was removed' };
-  if (isUnused(first)) return withoutBackup(ctx, first, others);
+  if (isUnused(first)) return verdictOnUnusedSource(ctx, first, others, isKeyLoaded);
   const backup = foundBy(first);
-  if (backup === undefined) return withKeyNote(ctx, unfinished(ctx, first), keys);
+  if (backup === undefined) return withKeyNote(ctx, unfinishedSearch(ctx, first), keys);
+
+  // Is it the right backup?
   const relevant = withoutFailedCopies(ctx, first, others);
   const doubts = confirmsShutdown(ctx, first)
-    ? relevant.map((latest) => lastBackupObstacle(ctx, backup, latest))
+    ? relevant.map((latest) => backupAfterChoice(ctx, backup, latest))
     : [
-        ...relevant.map((own) => ownFolderObstacle(ctx, backup, own, mayFail(ctx, first, own))),
-        doubtObstacle(ctx, backup),
+        ...relevant.map((other) => newerBackupIn(ctx, backup, other, mayFail(ctx, first, other))),
+        reportedDoubt(ctx, backup),
         ...relevant.map((other) => discardedElsewhere(ctx, first, other)),
       ];
   const doubt = doubts.find((each) => each !== undefined);
   if (doubt !== undefined) return doubt;
-  const obstacle = fitObstacle(ctx, backup, keys) ?? useObstacle(ctx, first, backup);
+
+  // Can this cluster start with it?
+  const obstacle = misfit(ctx, backup, keys) ?? oldClusterRunning(ctx, first, backup);
+  const failed = relevant.filter((search) => foundBy(search) === undefined && !isUnused(search));
+  const unchecked = failed.map((search) => locationOf(ctx, search)).join(' and ') || undefined;
   const message = `starting the first member for ${backup.key}`;
-  return { reason: 'Restoring', message, ...obstacle, backup, unchecked: uncheckedAmong(ctx, relevant) };
+  return { reason: 'Restoring', message, ...obstacle, backup, unchecked };
+}
+
+/** A wait whose message ends with the command that chooses `backup`. */
+function offerChoice(
+  { cluster: { metadata }, names }: ReadContext,
+  reason: Verdict['reason'],
+  says: string,
+  backup: string,
+): Verdict {
+  const choice = { cluster: names.cluster, uid: metadata.uid, backup };
+  return {
+    reason,
+    message: `${says}: ${command('chooseFirstBackup', choice, names.namespace)}`,
+    awaitsChoice: true,
+  };
 }
 
 /** A copy that cannot be searched is no cause for doubt while the folder that it is made from has backups. */
@@ -66,12 +95,12 @@ function withoutFailedCopies(ctx: ReadContext, first: Search, others: readonly S
   return others.filter((search) => {
     const { copy } = search.source;
     if (copy === undefined || copy === first.source.copy) return true;
-    return foundBy(search) !== undefined || unfinished(ctx, search).reason === 'Searching';
+    return foundBy(search) !== undefined || unfinishedSearch(ctx, search).reason === 'Searching';
   });
 }
 
 /** The latest backup may have discarded data, or lack some that an earlier one has. */
-function doubtObstacle(ctx: ReadContext, backup: FoundBackup): Verdict | undefined {
+function reportedDoubt(ctx: ReadContext, backup: FoundBackup): Verdict | undefined {
   const doubt = doubtIn(backup);
   if (doubt === undefined) return undefined;
   const other = [
@@ -79,8 +108,8 @@ function doubtObstacle(ctx: ReadContext, backup: FoundBackup): Verdict | undefin
     doubt.alternative ?? 'KEY',
   ] as const;
   const [which, key] = isLostLater(doubt, backup.key) ? ['the first', backup.key] : other;
-  const message = `${backup.key} ${describeDoubt(doubt, backup.key)}. Name one of the two. To start with ${which}: ${chooseCommand(ctx, key)}`;
-  return { reason: 'SourceUnusable', message };
+  const says = `${backup.key} ${describeDoubt(doubt, backup.key)}. Name one of the two. To start with ${which}`;
+  return offerChoice(ctx, 'SourceUnusable', says, key);
 }
 
 /** A restore from a copy is recorded only there, and a copy may lack the record of the first store. */
@@ -90,34 +119,15 @@ function discardedElsewhere(ctx: ReadContext, first: Search, other: Search): Ver
   const { restored } = latest.discarded;
   const isSame = (key = ''): boolean => backupName(key) === backupName(backup.key);
   if (!isSame(latest.key) || isSame(restored)) return undefined;
-  const message =
+  const says =
     `${backup.key} may have data that was discarded: ${restored ?? 'another backup'} was restored after it. ` +
-    `To choose that one, first ${howToSelect(other)}. To start with ${backup.key} anyway: ${chooseCommand(ctx, backup.key)}`;
-  return { reason: 'SourceUnusable', message };
+    `To choose that one, first ${howToSelect(other)}. To start with ${backup.key} anyway`;
+  return offerChoice(ctx, 'SourceUnusable', says, backup.key);
 }
 
 /** The change of the spec that makes the store of a further search the source. */
 function howToSelect({ source: { copy } }: Search): string {
   return copy === undefined ? 'remove spec.initFrom.source' : `set spec.initFrom.source to { copy: ${copy} }`;
-}
-
-function uncheckedAmong(ctx: ReadContext, searches: readonly Search[]): string | undefined {
-  const failed = searches.filter((search) => foundBy(search) === undefined && !isUnused(search));
-  return failed.map((search) => locationOf(ctx, search)).join(' and ') || undefined;
-}
-
-/** A user who has loaded a saved key expects its data, so a location without backups is more likely wrong than new. */
-export function unlessKeyLoaded(
-  { names, spec }: ReadContext,
-  verdict: Verdict,
-  secret: Stored<Secret> | undefined,
-): Verdict {
-  const isLoaded = secret?.metadata.annotations?.[LOADED] !== undefined;
-  if (verdict.reason !== 'StartedEmpty' || spec.initFrom === undefined || !isLoaded) return verdict;
-  const message =
-    `${verdict.message}, but a saved seal key was loaded. Check the bucket, pathPrefix, and the names of namespace and cluster. ` +
-    `To start empty with that key: kubectl annotate secret ${names.unsealKey} --namespace=${names.namespace} ${LOADED}-`;
-  return { reason: 'NoBackup', message };
 }
 
 /** The IDs of the seal keys that a backup is known to need. */
@@ -135,53 +145,57 @@ export function missingKey({ names }: ReadContext, backup?: FoundBackup): Verdic
 }
 
 function loadHint({ namespace }: ReadContext['names']): string {
-  return `Load the saved key: kubectl openbao seal-key load FILE --namespace=${namespace}`;
+  return `Load the saved seal key: ${command('loadSealKey', { fromFile: true }, namespace)}`;
 }
 
-/** The wait while the cluster's own folder has, or may have, later data than its source. */
-function ownFolderObstacle(
+/**
+ * The wait while the cluster's own folder or a copy has, or may have, later data than the source.
+ * @param isOptional whether that store may be lost
+ */
+function newerBackupIn(
   ctx: ReadContext,
   backup: FoundBackup,
   own: Search,
   isOptional: boolean,
 ): Verdict | undefined {
   if (isUnused(own)) return undefined;
-  const choice = `To start with ${backup.key} anyway: ${chooseCommand(ctx, backup.key)}`;
+  const choice = `To start with ${backup.key} anyway`;
   const latest = foundBy(own);
   if (latest === undefined) {
-    const open = unfinished(ctx, own);
+    const open = unfinishedSearch(ctx, own);
     if (open.reason === 'Searching') return open;
-    const message = `cannot rule out later backups in ${locationOf(ctx, own)}: ${open.message}. ${choice}`;
-    return isOptional && !hasBackups(own) ? undefined : { ...open, message };
+    if (isOptional && !MAY_HAVE_BACKUPS.has(failureCode(own))) return undefined;
+    const says = `cannot rule out later backups in ${locationOf(ctx, own)}: ${open.message}. ${choice}`;
+    return offerChoice(ctx, open.reason, says, backup.key);
   }
   if (Date.parse(latest.started ?? '') <= Date.parse(backup.started ?? '')) return undefined;
   const { copy } = own.source;
   const where = copy === undefined ? "the cluster's own folder" : `copy ${copy}`;
-  const message = `${where} has ${latest.key}, which is newer than ${backup.key}. To start with it, ${howToSelect(own)}. ${choice}`;
-  return { reason: 'SourceUnusable', message };
+  const says = `${where} has ${latest.key}, which is newer than ${backup.key}. To start with it, ${howToSelect(own)}. ${choice}`;
+  return offerChoice(ctx, 'SourceUnusable', says, backup.key);
 }
 
 /** The wait while the old cluster has, or may have, made a backup after the one that the user has confirmed. */
-function lastBackupObstacle(
+function backupAfterChoice(
   ctx: ReadContext,
   { key, started = '' }: FoundBackup,
   search: Search,
 ): Verdict | undefined {
   const latest = foundBy(search);
   if (latest === undefined) {
-    const open = unfinished(ctx, search);
+    const open = unfinishedSearch(ctx, search);
     return open.reason === 'Searching' ? open : undefined;
   }
   if (latest.discarded !== undefined || Date.parse(latest.started ?? '') <= Date.parse(started))
     return undefined;
-  const message =
+  const says =
     `the old cluster has made ${latest.key} after the chosen ${key}, and may still run. To keep your choice, set it as ` +
-    `spec.initFrom.source.key too. For the later one, once the old cluster is shut down: ${chooseCommand(ctx, latest.key)}`;
-  return { reason: 'SourceInUse', message, backup: latest };
+    `spec.initFrom.source.key too. For the later one, once the old cluster is shut down`;
+  return { ...offerChoice(ctx, 'SourceInUse', says, latest.key), backup: latest };
 }
 
-/** A search that runs, or has failed. */
-function unfinished(ctx: ReadContext, search: Search): Verdict {
+/** The wait for a search that runs, or has failed. */
+function unfinishedSearch(ctx: ReadContext, search: Search): Verdict {
   const { run, problem = search.stuck } = search;
   if (problem !== undefined) return { reason: 'SourceUnusable', message: problem };
   if (run?.outcome === undefined)
@@ -189,25 +203,27 @@ function unfinished(ctx: ReadContext, search: Search): Verdict {
   const failure = problemOf(run.outcome) ?? { code: 'report-lost', message: 'its report names no backup' };
   const cause = withoutStop(sentence(withStorageHint(failure, storageHint(ctx.spec))));
   const store = search.source.copy === undefined ? '' : `copy ${search.source.copy}: `;
-  return { reason: 'SourceUnusable', message: `${store}${cause}. ${adviceFor(ctx, search, failure.code)}` };
+  return isAboutOneBackup(ctx, search, failure.code)
+    ? offerChoice(ctx, 'SourceUnusable', `${store}${cause}. To start with a particular backup`, 'KEY')
+    : { reason: 'SourceUnusable', message: `${store}${cause}. ${whatSelects(ctx, failure.code)}` };
 }
 
-/** Failures after which another backup of the same store may do. */
-const ABOUT_ONE_BACKUP: ReadonlySet<string> = new Set(['config', 'snapshot-unproven', 'not-a-backup']);
+/** Failures that do not show that a store is lost or empty. */
+const MAY_HAVE_BACKUPS: ReadonlySet<string | undefined> = new Set([
+  'config',
+  'snapshot-unproven',
+  'not-a-backup',
+]);
 
-function hasBackups(search: Search): boolean {
-  return ABOUT_ONE_BACKUP.has(failureCode(search) ?? '');
-}
-
-/** `config` is also the code of a wrong region or of malformed credentials. An earlier executor does not report which it is. */
-function mayChooseAnother({ spec }: ReadContext, { run }: Search, code: string): boolean {
-  if (code !== 'config') return ABOUT_ONE_BACKUP.has(code);
+/** Whether another backup of the same store may do. */
+function isAboutOneBackup({ spec }: ReadContext, { run }: Search, code: string): boolean {
+  if (code !== 'config') return MAY_HAVE_BACKUPS.has(code);
+  // `config` is also the code of a wrong region or of malformed credentials. An earlier executor does not report which it is.
   return run?.outcome?.report?.ambiguous === true || spec.backup?.executorImage !== undefined;
 }
 
-function adviceFor(ctx: ReadContext, search: Search, code: string): string {
-  if (mayChooseAnother(ctx, search, code))
-    return `To start with a particular backup: ${chooseCommand(ctx, 'KEY')}`;
+/** Names the settings that lead to another store or backup. */
+function whatSelects(ctx: ReadContext, code: string): string {
   const { copies = [], executorImage } = ctx.spec.backup ?? {};
   const advice = [
     `${isChosen(ctx) ? `the annotation ${choiceAnnotation(ctx.cluster.metadata)}` : 'spec.initFrom.source'} selects the backup`,
@@ -217,11 +233,6 @@ function adviceFor(ctx: ReadContext, search: Search, code: string): string {
       : []),
   ];
   return advice.join('; ');
-}
-
-function chooseCommand({ cluster, names }: ReadContext, key: string): string {
-  const annotation = shellWord(`${choiceAnnotation(cluster.metadata)}=${key}`);
-  return `kubectl annotate openbaocluster ${names.cluster} --namespace=${names.namespace} --overwrite ${annotation}`;
 }
 
 /** Names everything that is missing at once. */
@@ -234,8 +245,13 @@ function withKeyNote({ names, spec }: ReadContext, verdict: Verdict, keys: SealK
   };
 }
 
-/** A copy is never used unasked, since it may lack the latest backups. */
-function withoutBackup(ctx: ReadContext, first: Search, others: readonly Search[]): Verdict {
+/** The source never had a backup. A copy is not used unasked, since it may lack the latest backups. */
+function verdictOnUnusedSource(
+  ctx: ReadContext,
+  first: Search,
+  others: readonly Search[],
+  isKeyLoaded: boolean,
+): Verdict {
   const none = `there is no backup in ${locationOf(ctx, first)}`;
   const usable = others.filter(foundBy).map((search) => {
     const { copy } = search.source;
@@ -246,15 +262,21 @@ function withoutBackup(ctx: ReadContext, first: Search, others: readonly Search[
     return { reason: 'SourceUnusable', message };
   }
   const open = others.find((search) => !isUnused(search));
-  if (open !== undefined) return unfinished(ctx, open);
-  if (ctx.spec.initFrom?.ifNone === 'Initialize') return { reason: 'StartedEmpty', message: none };
-  const fix =
-    'Check the bucket, pathPrefix, and the names of namespace and cluster. For a first installation, set spec.initFrom.ifNone: Initialize';
-  return { reason: 'NoBackup', message: `${none}. ${fix}` };
+  if (open !== undefined) return unfinishedSearch(ctx, open);
+  const check = 'Check the bucket, pathPrefix, and the names of namespace and cluster';
+  if (ctx.spec.initFrom?.ifNone !== 'Initialize') {
+    const message = `${none}. ${check}. For a first installation, set spec.initFrom.ifNone: Initialize`;
+    return { reason: 'NoBackup', message };
+  }
+  if (!isKeyLoaded) return { reason: 'StartedEmpty', message: none };
+  // A user who has loaded a saved seal key expects its data, so the location is more likely wrong than new.
+  const forget = command('forgetSealKeyWasLoaded', { secret: ctx.names.unsealKey }, ctx.names.namespace);
+  const message = `${none}, but a saved seal key was loaded. ${check}. To start empty with that seal key: ${forget}`;
+  return { reason: 'NoBackup', message };
 }
 
 /** The wait while the backup does not fit the members that the spec describes. `initFrom` forces nothing. */
-function fitObstacle(ctx: ReadContext, found: FoundBackup, keys: SealKeys): Verdict | undefined {
+function misfit(ctx: ReadContext, found: FoundBackup, keys: SealKeys): Verdict | undefined {
   if (keys.state === 'missing') return missingKey(ctx, found);
   const { operator, names, spec } = ctx;
   const sealKeyIds = keys.state === 'elsewhere' ? undefined : keys.ids;
@@ -289,12 +311,12 @@ function versionObstacle(
 }
 
 /** The wait while the old cluster may still run. */
-function useObstacle(ctx: ReadContext, { source }: Search, backup: FoundBackup): Verdict | undefined {
+function oldClusterRunning(ctx: ReadContext, { source }: Search, backup: FoundBackup): Verdict | undefined {
   const { key } = backup;
   if (!isAfterCreation(ctx, backup) || source.key !== undefined || ctx.spec.network.isolated)
     return undefined;
-  const message =
+  const says =
     `${key} was made after this cluster was created, so the old cluster may still run. Two clusters with the same data revoke and ` +
-    `rotate each other's credentials. For a test, set spec.network.isolated. Once the old one is shut down: ${chooseCommand(ctx, key)}`;
-  return { reason: 'SourceInUse', message };
+    `rotate each other's credentials. For a test, set spec.network.isolated. Once the old one is shut down`;
+  return offerChoice(ctx, 'SourceInUse', says, key);
 }

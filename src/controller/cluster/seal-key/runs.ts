@@ -1,4 +1,5 @@
 /** The backup and the rehearsal that end a rotation. */
+import { command } from '../../../advice/actions.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
 import { CronJob } from '../../../kube/kinds.ts';
 import type { BackupMade } from '../../../health/history.ts';
@@ -46,7 +47,7 @@ export async function backUp(ctx: ClusterContext, rotation: Rotation): Promise<s
   const failure = run?.outcome?.failure;
   if (failure === undefined) return waitFor(ctx, run, name);
   const cause = withoutStop(sentence(failure));
-  return `waiting for a backup. Job ${name} failed: ${cause}. Once that is fixed: kubectl openbao backup`;
+  return `waiting for a backup. Job ${name} failed: ${cause}. Once that is fixed: ${command('backUp', { wait: false })}`;
 }
 
 const laterOf = (time: string, other = time): string => (other > time ? other : time);

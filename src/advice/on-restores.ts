@@ -1,14 +1,16 @@
-import type { OpenBaoRestore } from '../../api/restore.ts';
-import type { Stored } from '../../kube/object.ts';
-import { hasEnded, isRestoreOf } from '../../model/restores.ts';
-import type { ClusterState } from '../state/cluster-state.ts';
-import type { Advice, Subject } from './subject.ts';
+import type { OpenBaoRestore } from '../api/restore.ts';
+import { regularBackups } from '../health/history.ts';
+import type { Stored } from '../kube/object.ts';
+import { hasEnded, isRestoreOf, restoreAfter } from '../model/restores.ts';
+import { action } from './actions.ts';
+import type { Advice } from './advice.ts';
+import type { ObservedCluster, Subject } from './subject.ts';
 
 /** Milliseconds for which a restore is shown after it has ended. */
 const SHOWN_FOR = 24 * 3_600_000;
 
 /** The restores of a cluster that are running or have ended recently. The last one matters most: it runs, comes next, or ended last. */
-export function recentRestores({ cluster, restores, now }: ClusterState): Stored<OpenBaoRestore>[] {
+export function recentRestores({ cluster, restores, now }: ObservedCluster): Stored<OpenBaoRestore>[] {
   // One that ended before the cluster was created belongs to an earlier cluster with its name.
   const since = Math.max(now.getTime() - SHOWN_FOR, Date.parse(cluster.metadata.creationTimestamp));
   return restores
@@ -33,8 +35,8 @@ function timeOf(restore: Stored<OpenBaoRestore>): number {
 }
 
 /** Advice on a restore that waits for the user, or whose result is unknown. A failed one has changed nothing, and needs none. */
-export function adviceOnRestores(state: ClusterState, { kubectl }: Subject): Advice[] {
-  const restore = recentRestores(state).findLast(({ status }) => status?.phase !== 'Failed');
+export function adviceOnRestores(subject: Subject): Advice[] {
+  const restore = recentRestores(subject).findLast(({ status }) => status?.phase !== 'Failed');
   const { phase, message = '', waitingForUser } = restore?.status ?? {};
   if (restore === undefined || (phase !== 'Unknown' && waitingForUser !== true)) return [];
   const { name } = restore.metadata;
@@ -42,7 +44,17 @@ export function adviceOnRestores(state: ClusterState, { kubectl }: Subject): Adv
   return [
     {
       says: `The restore ${name} ${problem}: ${message}`,
-      commands: [kubectl(`describe openbaorestore ${name}`)],
+      actions: [action('describe', { kind: 'openbaorestore', name })],
     },
   ];
+}
+
+/** A store does not learn of every restore, so only a backup makes the restored data the latest. */
+export function hintOnRestore({ status, restores, names }: Subject): Advice[] {
+  const [latest] = regularBackups(status.backup ?? {});
+  const restore = latest && restoreAfter(latest.key, restores, names);
+  if (restore?.status?.phase !== 'Completed') return [];
+  const says =
+    'The latest backup to restore still has the data from before this restore. If the restored data is right, back it up:';
+  return [{ says, actions: [action('backUp', { cluster: names.cluster })] }];
 }

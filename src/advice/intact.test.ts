@@ -1,7 +1,8 @@
 import { expect, test } from '@jest/globals';
 import type { Inventory } from '../api/report.ts';
-import type { BackupStatus } from './history.ts';
-import { assessLoss, intactFinding, type Sighting } from './intact.ts';
+import type { BackupStatus } from '../health/history.ts';
+import { assessLoss, type Sighting } from '../health/intact.ts';
+import { intactFinding } from './decisions.ts';
 
 const at = (hour: number): Date => new Date(Date.UTC(2026, 11, 18, hour));
 const iso = (hour: number): string => at(hour).toISOString();
@@ -53,6 +54,6 @@ test('for a versioned bucket the command goes back to before the first of severa
   const twice = assessLoss(once, listing(1, { versioned: true }, { ended: at(5) }), at(5)).fields;
   expect(twice.lastLoss?.time).toBe(iso(5));
   expect(intactFinding(twice, NAMES, at(5))[0]?.message.split('\n')[1]).toBe(
-    'kubectl openbao restore bao --namespace=team --as-of=2026-12-18T03:00:01.000Z',
+    'kubectl openbao restore bao --as-of=2026-12-18T03:00:01.000Z --namespace=team',
   );
 });

@@ -1,9 +1,14 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
-import { loginCommands, withCommands } from './backup-login.ts';
+import { commandOf } from './actions.ts';
+import { conditionMessage } from './advice.ts';
+import { actionsToFixLogin, type LoginInput } from './backup-login.ts';
 import { partsOf } from './testing/parts.ts';
 
 const names = { namespace: 'team', backupAccount: 'bao-backup' };
+
+const loginCommands = (input: LoginInput): string[] =>
+  actionsToFixLogin('LoginRefused', input).map((each) => commandOf(each));
 
 /** The arguments that `bao` gets from a shell. */
 function argumentsOf(command: string): string[] {
@@ -29,10 +34,11 @@ test.each(['backup token_policies=admin #', 'a;echo b', '$(echo a)', "it's"])(
 );
 
 test('a line break in a role or in the words of a server adds no command', () => {
-  const commands = loginCommands({ names, backup: { jwtAuthRole: 'a\necho b' }, audience: 'a' });
-  expect(partsOf(withCommands('refused: x\necho c', commands))).toEqual({
+  const input = { names, backup: { jwtAuthRole: 'a\necho b' }, audience: 'a' };
+  const advice = { says: 'refused: x\necho c', actions: actionsToFixLogin('LoginRefused', input) };
+  expect(partsOf(conditionMessage(advice, 'team'))).toEqual({
     description: 'refused: x echo c:',
-    commands,
+    commands: loginCommands(input),
   });
 });
 

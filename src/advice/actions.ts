@@ -1,0 +1,225 @@
+/** What the operator and the plugin advise people to do, as data, and the one place where that becomes a command. */
+import { choiceAnnotation } from '../api/cluster/init-from.ts';
+import { shellWord } from '../base/shell.ts';
+import { ACCEPTED } from '../health/history.ts';
+import { SNAPSHOT_POLICY } from '../model/backup-login.ts';
+import { volumeOf, type Component } from '../model/names.ts';
+import { LOADED } from '../seal-keys/keys.ts';
+
+/** Flags by name. One that is undefined or false is left out. */
+type Options = Readonly<Record<string, string | boolean | undefined>>;
+type Value = string | readonly string[] | Options | undefined;
+
+/** A template literal for a shell. It quotes each value: a list as several words, an object as flags. */
+function sh(literals: TemplateStringsArray, ...values: readonly Value[]): string {
+  return literals.reduce((before, literal, index) => {
+    const words = wordsOf(values[index - 1]).join(' ');
+    return `${words === '' ? before.trimEnd() : before + words}${literal}`;
+  });
+}
+
+function wordsOf(value: Value = []): string[] {
+  if (typeof value === 'string') return [shellWord(value)];
+  if (Array.isArray(value)) return value.map(shellWord);
+  return Object.entries(value).flatMap(([name, given = false]) => {
+    if (typeof given === 'string') return `--${name}=${shellWord(given)}`;
+    return given ? `--${name}` : [];
+  });
+}
+
+/** A `bao` command on one line. Tenants choose paths and roles, and an administrator pastes the command. */
+function bao(...words: readonly string[]): string {
+  return sh`bao ${words.map((word) => word.replace(/\p{Cc}/gu, '?'))}`;
+}
+
+/** Flags of `kubectl create secret`, by what the Secret is for. */
+const SECRET_DATA = {
+  s3: '--from-literal=accessKeyId=… --from-literal=secretAccessKey=…',
+  gcs: '--from-file=credentials.json',
+  azure: '--from-literal=accountKey=…',
+  token: '--from-literal=token=…',
+  appRole: '--from-literal=roleId=… --from-literal=secretId=…',
+  ca: '--from-file=ca.crt',
+  clientCertificate: '--from-file=tls.crt --from-file=tls.key',
+  notify: '--from-literal=successUrl=… --from-literal=failureUrl=…',
+} as const;
+
+/** What a Secret that users create is for. */
+export type SecretPurpose = keyof typeof SECRET_DATA;
+
+const RETAIN_DISK = JSON.stringify({ spec: { persistentVolumeReclaimPolicy: 'Retain' } });
+
+interface Named {
+  readonly kind: string;
+  readonly name: string;
+}
+interface OfCluster {
+  readonly cluster: string;
+}
+interface OfPods {
+  readonly pods: readonly string[];
+}
+/** Without a name, the plugin takes the only cluster of the namespace. */
+type OfAnyCluster = Partial<OfCluster>;
+
+/** Each action, with the command for its arguments. Words in capitals, and `…`, are for the reader to fill in. */
+function commandsWith(flags: readonly string[]) {
+  const withFlags = (text: string): string => ['kubectl', text, ...flags].join(' ');
+  const kubectl: typeof sh = (literals, ...values) => withFlags(sh(literals, ...values));
+  const patchSpec = ({ cluster, spec }: OfCluster & { spec: object }) =>
+    kubectl`patch openbaocluster ${cluster} --type=merge --patch=${JSON.stringify({ spec })}`;
+  const deleteMembers = ({ pods }: OfPods) =>
+    kubectl`delete ${pods.flatMap((pod) => [`pvc/${volumeOf(pod)}`, `pod/${pod}`])}`;
+  const createSecret = (name: string, data: string) =>
+    withFlags(`${sh`create secret generic ${name}`} ${data}`);
+
+  return {
+    // Looking
+    get: ({ kind, name }: { kind: string; name?: string | undefined }) => kubectl`get ${kind} ${name}`,
+    describe: ({ kind, name }: Named) => kubectl`describe ${kind} ${name}`,
+    describeComponent: ({ kind, cluster, component }: OfCluster & { kind: string; component: Component }) =>
+      kubectl`describe ${kind} --selector=app.kubernetes.io/instance=${cluster},app.kubernetes.io/component=${component}`,
+    describeOperator: ({ deployment, namespace }: { deployment: string; namespace: string }) => {
+      const others = flags.filter((flag) => !flag.startsWith('--namespace='));
+      return [sh`kubectl describe deployment ${deployment}`, ...others, ...wordsOf({ namespace })].join(' ');
+    },
+    showFinalizers: ({ pod }: { pod: string }) =>
+      kubectl`get pod ${pod} --output=jsonpath={.metadata.finalizers}`,
+    showPodLog: ({ pod, previous }: { pod: string; previous?: boolean }) =>
+      kubectl`logs ${pod} ${{ previous }}`,
+    showJobLog: ({ job }: { job: string }) => kubectl`logs job/${job}`,
+    showOperatorLog: ({ namespace }: { namespace?: string }) =>
+      kubectl`openbao logs --from=operator ${{ 'operator-namespace': namespace }}`,
+    showBackupLog: ({ cluster }: OfCluster) => kubectl`openbao logs --from=backups ${cluster}`,
+    doctor: ({ cluster }: OfCluster) => kubectl`openbao doctor ${cluster}`,
+    waitUntilReady: ({ cluster }: OfCluster) =>
+      kubectl`wait --for=condition=Ready openbaocluster/${cluster} --timeout=15m`,
+
+    // The spec and its Secrets
+    edit: ({ kind, name }: Named) => kubectl`edit ${kind} ${name}`,
+    patchSpec,
+    createSecret: ({ name, purpose }: { name: string; purpose: SecretPurpose }) =>
+      createSecret(name, SECRET_DATA[purpose]),
+    addToSecret: ({ name, keys }: { name: string; keys: readonly string[] }) => {
+      const stringData = Object.fromEntries(keys.map((key) => [key, '…']));
+      return kubectl`patch secret ${name} --patch ${JSON.stringify({ stringData })}`;
+    },
+    replaceCaSecret: ({ name }: { name: string }) =>
+      `${createSecret(name, `${SECRET_DATA.ca} --dry-run=client --output=yaml`)} | ${kubectl`apply --filename=-`}`,
+
+    // Members and their volumes
+    deletePods: ({ pods, force }: OfPods & { force?: boolean }) => kubectl`delete pod ${pods} ${{ force }}`,
+    deletePodsIfSecretExists: ({ pods, secret }: OfPods & { secret: string }) =>
+      `${kubectl`get secret ${secret}`} && ${kubectl`delete pod ${pods}`}`,
+    deleteVolume: ({ pod }: { pod: string }) => kubectl`delete pvc ${volumeOf(pod)} --wait=false`,
+    deleteMembers,
+    /** Gives members empty volumes. One command, so that no claim is deleted unless its disk is retained. */
+    replaceVolumes: ({ pods, disks }: OfPods & { disks?: readonly string[] }) => {
+      const names = disks
+        ? sh`${disks}`
+        : `$(${kubectl`get pvc ${pods.map(volumeOf)} --output=jsonpath={..volumeName}`})`;
+      return `${withFlags(`patch pv ${names} ${sh`--patch ${RETAIN_DISK}`}`)} && ${deleteMembers({ pods })}`;
+    },
+    labelVolume: ({ claim, labels }: { claim: string; labels: readonly string[] }) =>
+      kubectl`label pvc ${claim} --overwrite ${labels}`,
+    rescue: ({ cluster }: OfAnyCluster) => kubectl`openbao rescue ${cluster}`,
+    /** One command, so that nothing is deleted unless the seal key stays. */
+    createClusterAgain: ({ cluster }: OfCluster) =>
+      [
+        patchSpec({ cluster, spec: { deletionPolicy: 'Retain' } }),
+        kubectl`delete openbaocluster ${cluster}`,
+        kubectl`delete pvc --selector=app.kubernetes.io/name=openbao,app.kubernetes.io/instance=${cluster}`,
+        kubectl`apply --filename=MANIFEST`,
+      ].join(' && '),
+    /** @param command is already worded for a shell */
+    runInPod: ({ pod, command }: { pod: string; command: string }) =>
+      `${kubectl`exec -it ${pod}`} -- ${command}`,
+
+    // Backups
+    backUp: ({ cluster, wait = true }: OfAnyCluster & { wait?: boolean }) =>
+      kubectl`openbao backup ${cluster} ${{ wait }}`,
+    startJob: ({ cronJob, prefix }: { cronJob: string; prefix: string }) =>
+      kubectl`create job --from=cronjob/${cronJob} ${prefix}-$(date +%H%M%S)`,
+    deleteJob: ({ job }: { job: string }) => kubectl`delete job ${job}`,
+    listBackups: ({ cluster, copy, asOf }: OfCluster & { copy?: string; asOf?: string | undefined }) =>
+      kubectl`openbao list ${cluster} ${{ copy, 'as-of': asOf }}`,
+    restore: ({ cluster, backup, before, asOf }: OfCluster & BackupChoice) =>
+      kubectl`openbao restore ${cluster} ${{ backup, before, 'as-of': asOf }}`,
+    recoverFolder: ({ cluster, backup, before }: OfCluster & Omit<BackupChoice, 'asOf'>) =>
+      kubectl`openbao recover PATH/ ${cluster} --recursive ${{ backup, before }}`,
+    acceptBackup: ({ cluster, backup }: OfCluster & { backup: string }) =>
+      kubectl`annotate --overwrite openbaocluster ${cluster} ${`${ACCEPTED}=${backup}`}`,
+    chooseFirstBackup: ({ cluster, uid, backup }: OfCluster & { uid: string; backup: string }) =>
+      kubectl`annotate openbaocluster ${cluster} --overwrite ${`${choiceAnnotation({ uid })}=${backup}`}`,
+
+    // Seal keys
+    /** Without `fromFile`, the plugin takes the seal key from a running member. */
+    loadSealKey: ({ cluster, fromFile, add }: OfAnyCluster & { fromFile?: boolean; add?: boolean }) =>
+      kubectl`openbao seal-key load ${fromFile ? 'FILE' : undefined} ${{ for: cluster, add }}`,
+    forgetSealKeyWasLoaded: ({ secret }: { secret: string }) => kubectl`annotate secret ${secret} ${LOADED}-`,
+    rotateSealKey: ({ cluster }: OfAnyCluster) => kubectl`openbao seal-key rotate ${cluster}`,
+
+    // Logins, and the rest of OpenBao
+    logIn: ({ cluster, emergency }: OfAnyCluster & { emergency?: boolean }) =>
+      kubectl`openbao login ${{ emergency }} ${cluster}`,
+    giveAdminToken: ({ secret, key }: { secret: string; key: string }) =>
+      `bao token create -orphan -ttl=1h -field=token | ${createSecret(secret, sh`--from-file=${key}=/dev/stdin`)}`,
+    deleteLogin: ({ policy, role }: { policy: string; role: string }) =>
+      `${bao('policy', 'delete', policy)} && ${bao('delete', role)}`,
+    writeBackupPolicy: () => `echo '${SNAPSHOT_POLICY}' | bao policy write backup -`,
+    createBackupToken: () => 'bao token create -orphan -period=168h -policy=backup -field=token',
+    /** An auth method that exists stays as it is. */
+    enableAuth: ({ type, path, config }: { type: string; path: string; config?: string }) => {
+      const enable = bao('auth', 'enable', `-path=${path}`, type);
+      const setUp = config ? `{ ${enable} && ${bao('write', `auth/${path}/config`, config)}; }` : enable;
+      return `${bao('read', `sys/auth/${path}`)} >/dev/null 2>&1 || ${setUp}`;
+    },
+    readRole: ({ role }: { role: string }) => bao('read', role),
+    writeBackupRole: ({ role, fields = [] }: { role: string; fields?: readonly string[] }) =>
+      bao('write', role, ...fields, 'token_policies=backup'),
+    readRoleId: ({ role }: { role: string }) => bao('read', '-field=role_id', `${role}/role-id`),
+    createSecretId: ({ role }: { role: string }) =>
+      bao('write', '-force', '-field=secret_id', `${role}/secret-id`),
+    unseal: ({ migrate, caFile }: { migrate?: boolean; caFile?: string }) =>
+      bao('operator', 'unseal', ...(migrate ? ['-migrate'] : []), ...(caFile ? [`-ca-cert=${caFile}`] : [])),
+  };
+}
+
+/** Which backup to take; the latest without any of these. */
+interface BackupChoice {
+  readonly backup?: string | undefined;
+  readonly before?: string;
+  readonly asOf?: string;
+}
+
+type Commands = ReturnType<typeof commandsWith>;
+type ArgumentsOf<Name extends keyof Commands> =
+  Parameters<Commands[Name]> extends [infer Given] ? Given : Record<string, never>;
+
+/** Something for a person to do. Make one with {@link action}. */
+export interface Action {
+  readonly action: keyof Commands;
+  readonly arguments: object;
+}
+
+/** An {@link Action} whose arguments fit its name. */
+export function action<Name extends keyof Commands>(name: Name, given: ArgumentsOf<Name>): Action {
+  return { action: name, arguments: given as object };
+}
+
+/**
+ * The command for an action.
+ * @param flags added to each call of kubectl, such as the user's `--context`. They are already quoted
+ */
+export function commandOf({ action: name, arguments: given }: Action, flags: readonly string[] = []): string {
+  return commandsWith(flags)[name](given as never);
+}
+
+/** The command for an action in a message of the operator, which knows at most the namespace that its reader needs. */
+export function command<Name extends keyof Commands>(
+  name: Name,
+  given: ArgumentsOf<Name>,
+  namespace?: string,
+): string {
+  return commandOf(action(name, given), wordsOf({ namespace }));
+}

@@ -1,0 +1,187 @@
+/** All advice on a cluster: what needs attention, and what is only worth a hint. */
+import { isInitProgressing } from '../api/cluster/init-from.ts';
+import { blockingStall, type Condition } from '../api/condition.ts';
+import { EMERGENCY_LOGIN } from '../model/emergency-login.ts';
+import { isFinal } from '../seal-keys/rotation.ts';
+import { action } from './actions.ts';
+import type { Advice } from './advice.ts';
+import { adviceOnCondition } from './by-reason.ts';
+import {
+  adviceOnCopies,
+  adviceOnListing,
+  adviceOnLoss,
+  adviceOnPredecessor,
+  adviceOnRehearsals,
+  adviceOnRetention,
+  adviceOnRuns,
+  withLostStore,
+} from './on-backups.ts';
+import {
+  adviceOnEmptyStart,
+  adviceOnInit,
+  adviceOnUnchecked,
+  hintOnInitFrom,
+  hintOnKeptDisks,
+  hintOnUnchecked,
+  pendingInit,
+} from './on-init.ts';
+import { adviceOnMembers } from './on-members.ts';
+import { adviceOnRestores, hintOnRestore } from './on-restores.ts';
+import {
+  adviceOnRotation,
+  adviceOnSealKey,
+  hintOnEarlierSealKeys,
+  stalledBySealKey,
+  unfinishedRotation,
+} from './on-seal-keys.ts';
+import { ageOf, conditionOf, GRACE_PERIOD, type Subject } from './subject.ts';
+
+/** What needs attention, the most urgent first. */
+export function attentionFor(subject: Subject): Advice[] {
+  const init = pendingInit(subject);
+  if (init !== undefined) return adviceBeforeData(init, subject);
+  const sealKey = adviceOnSealKey(subject);
+  return [
+    ...sealKey,
+    // The advice on the seal key already covers that stall.
+    ...(stalledBySealKey(subject) === undefined ? adviceOnCluster(subject, sealKey.length > 0) : []),
+    ...rotationIf('overdue', subject),
+    ...growthIf('overdue', subject),
+    // Before any advice to back up: the cluster may be empty by mistake.
+    ...adviceOnPredecessor(subject),
+    ...adviceOnEmptyStart(subject),
+    ...adviceOnUnchecked(subject),
+    ...adviceOnRetention(subject),
+    ...adviceOnListing(subject),
+    ...adviceOnRuns(subject).map((advice) => withLostStore(advice, subject)),
+    ...adviceOnLoss(subject),
+    ...adviceOnRehearsals(subject),
+    ...adviceOnCopies(subject),
+    ...adviceOnCondition(conditionOf(subject, 'CertificatesValid', 'False'), subject),
+    ...adviceOnCondition(conditionOf(subject, 'SelfInitApplied', 'False'), subject),
+    ...adviceOnRestores(subject),
+  ];
+}
+
+/**
+ * What may be intended, or passes by itself. It leaves a cluster healthy.
+ * @param needsAttention whether other advice explains why the cluster is not ready
+ */
+export function hintsFor(subject: Subject, needsAttention: boolean): Advice[] {
+  const init = pendingInit(subject);
+  const unready = needsAttention || init ? undefined : conditionOf(subject, 'Ready', 'False');
+  return [
+    ...(unready ? [{ says: unready.message, actions: [] }] : []),
+    ...(init && isInitProgressing(init) ? [adviceOnInit(init, subject)] : []),
+    ...hintOnKeptDisks(subject),
+    ...hintOnUnchecked(subject),
+    ...hintOnRestore(subject),
+    ...rotationIf('in time', subject),
+    ...growthIf('in time', subject),
+    ...hintOnEarlierSealKeys(subject),
+    ...hintOnPause(subject),
+    ...hintOnSchedule(subject),
+    ...hintOnLogin(subject),
+    ...hintOnInitFrom(subject),
+  ];
+}
+
+/** Until `spec.initFrom` has restored the data, members are not ready and no backup is made. */
+function adviceBeforeData(init: Condition, subject: Subject): Advice[] {
+  const stalled = conditionOf(subject, 'Stalled', 'True');
+  const cannotStart = subject.members.filter(({ problem }) => problem !== undefined);
+  return [
+    ...(isInitProgressing(init) ? [] : [adviceOnInit(init, subject)]),
+    ...(stalled?.reason === 'InitBlocked' ? [] : adviceOnCondition(stalled, subject)),
+    ...adviceOnMembers({ ...subject, members: cannotStart }),
+  ];
+}
+
+/** Reasons of `Stalled` with which a member may have the last copy of the data or, for `NeedsAttention`, of the seal key. */
+const DATA_AT_RISK: ReadonlySet<string | undefined> = new Set([
+  'QuorumLost',
+  'LastCopy',
+  'OldVolume',
+  'OtherData',
+  'DataMissing',
+  'NeedsAttention',
+]);
+
+function adviceOnCluster(subject: Subject, lacksSealKey: boolean): Advice[] {
+  const stall = blockingStall(subject.status.conditions);
+  const onStall = adviceOnStall(stall, subject);
+  // Advice on members restarts or deletes them.
+  if (lacksSealKey || DATA_AT_RISK.has(stall?.reason)) return onStall;
+  const onMembers = adviceOnMembers(subject);
+  if (stall?.reason === 'MemberStuck' && onMembers.length === 1) {
+    // Both describe the same member.
+    return [{ says: stall.message, actions: [...onMembers, ...onStall].flatMap(({ actions }) => actions) }];
+  }
+  if (onStall.length + onMembers.length > 0) return [...onStall, ...onMembers];
+  // These conditions only follow from the problems above, if there are any.
+  return ['Ready', 'OperatorAccess']
+    .map((type) => conditionOf(subject, type, 'False'))
+    .filter((condition) => ageOf(condition?.lastTransitionTime, subject) > GRACE_PERIOD)
+    .flatMap((condition) => adviceOnCondition(condition, subject));
+}
+
+/** Of two kinds of data, only a person knows which is right. */
+function adviceOnStall(stall: Condition | undefined, subject: Subject): Advice[] {
+  const advice = adviceOnCondition(stall, subject);
+  const stopped = subject.status.oldVolumes?.map(({ member }) => member) ?? [];
+  const serving = subject.members.map(({ pod }) => pod).filter((pod) => !stopped.includes(pod));
+  if (stall?.reason !== 'OtherData' || serving.length === 0) return advice;
+  return advice.map(({ says, actions }) => ({
+    says: `${says}. The first command continues with the data of the stopped members, the second with the data that is served now. Both keep all disks.`,
+    actions: [action('replaceVolumes', { pods: serving }), ...actions],
+  }));
+}
+
+/** Milliseconds after which a rotation or the expansion of a volume needs attention. Each takes a few minutes. */
+const OVERDUE = 15 * 60_000;
+
+type Pace = 'in time' | 'overdue';
+
+function rotationIf(wanted: Pace, subject: Subject): Advice[] {
+  const rotation = unfinishedRotation(subject);
+  if (rotation === undefined) return [];
+  const pace = !isFinal(rotation.phase) && ageOf(rotation.started, subject) > OVERDUE ? 'overdue' : 'in time';
+  return pace === wanted ? [adviceOnRotation(rotation, subject)] : [];
+}
+
+function growthIf(wanted: Pace, subject: Subject): Advice[] {
+  const growth = subject.status.conditions?.find(({ reason }) => reason === 'VolumeGrowing');
+  const pace = ageOf(growth?.lastTransitionTime, subject) > OVERDUE ? 'overdue' : 'in time';
+  return pace === wanted ? adviceOnCondition(growth, subject) : [];
+}
+
+function hintOnPause({ spec, names: { cluster } }: Subject): Advice[] {
+  if (spec.paused !== true) return [];
+  const says = 'The cluster is paused: changes, restores and a rotation of the seal key wait. To resume:';
+  return [{ says, actions: [action('patchSpec', { cluster, spec: { paused: false } })] }];
+}
+
+function hintOnSchedule({ spec, names: { cluster } }: Subject): Advice[] {
+  if (spec.backup?.suspend !== true) return [];
+  const resume = action('patchSpec', { cluster, spec: { backup: { suspend: false } } });
+  return [{ says: 'Backups are suspended. To resume them:', actions: [resume] }];
+}
+
+/** Milliseconds for which a cluster counts as just rebuilt. */
+const REBUILT = 24 * 3_600_000;
+
+function hintOnLogin(subject: Subject): Advice[] {
+  const { cluster, names, status, lacksAdminSecret } = subject;
+  const login = conditionOf(subject, EMERGENCY_LOGIN);
+  if (login?.reason === 'SwitchedOff') return [];
+  // The message has the command.
+  if (login !== undefined && (login.status === 'False' || login.reason === 'NotSwitchedOff'))
+    return [{ says: `Emergency login: ${login.message}`, actions: [] }];
+  // The manual advises deleting the Secret after the first login. It is missed only before that, or when it was lost with its cluster.
+  const isRebuilt =
+    conditionOf(subject, 'Initialized')?.reason === 'Restored' &&
+    ageOf(cluster.metadata.creationTimestamp, subject) < REBUILT;
+  if (lacksAdminSecret !== true || !(status.awaitsFirstLogin === true || isRebuilt)) return [];
+  const says = `The Secret ${names.admin} does not exist. If no administrator can log in:`;
+  return [{ says, actions: [action('logIn', { cluster: names.cluster, emergency: true })] }];
+}

@@ -1,0 +1,72 @@
+import { authPathOf, subjectOf, type BackupLogin } from '../model/backup-login.ts';
+import type { ClusterNames } from '../model/names.ts';
+import { action, type Action } from './actions.ts';
+
+/** What the actions for a login depend on. */
+export interface LoginInput {
+  readonly names: Pick<ClusterNames, 'namespace' | 'backupAccount'>;
+  readonly backup: BackupLogin;
+  /** Audience of the tokens that backups log in with. */
+  readonly audience: string;
+}
+
+/** Reasons of `BackupReady` that {@link actionsToFixLogin} has actions for. */
+export const LOGIN_REASONS: readonly string[] = [
+  'LoginRefused',
+  'PolicyMissing',
+  'RoleMissing',
+  'SubjectMismatch',
+];
+
+const WRITE_POLICY = action('writeBackupPolicy', {});
+
+/** What an administrator of OpenBao does, once, about one of {@link LOGIN_REASONS}. */
+export function actionsToFixLogin(reason: string, input: LoginInput): Action[] {
+  if (reason === 'PolicyMissing') return [WRITE_POLICY];
+  // RoleMissing comes only where the operator has a login, and so can give the JWT method its keys.
+  const enable = reason === 'RoleMissing' ? [action('enableAuth', { type: 'jwt', path: 'jwt' })] : [];
+  return [...enable, ...createLogin(input)];
+}
+
+/** Creates what backups log in with, and its policy. */
+function createLogin({ names, backup, audience }: LoginInput): Action[] {
+  const path = authPathOf(backup);
+  if (backup.tokenSecretRef !== undefined) return [WRITE_POLICY, action('createBackupToken', {})];
+  if (backup.certAuthRole !== undefined) {
+    const role = `auth/${path}/certs/${backup.certAuthRole}`;
+    return [
+      action('enableAuth', { type: 'cert', path }),
+      WRITE_POLICY,
+      action('writeBackupRole', { role, fields: ['certificate=@tls.crt'] }),
+    ];
+  }
+  if (backup.appRoleSecretRef !== undefined) {
+    const role = `auth/${path}/role/backup`;
+    return [
+      action('enableAuth', { type: 'approle', path }),
+      WRITE_POLICY,
+      action('writeBackupRole', { role }),
+      action('readRoleId', { role }),
+      action('createSecretId', { role }),
+    ];
+  }
+  const { namespace, backupAccount: account } = names;
+  const role = `auth/${path}/role/${backup.jwtAuthRole ?? 'backup'}`;
+  // The type of the auth method is guessed from its path. A JWT method needs keys, which these actions cannot know.
+  if (/jwt|oidc/i.test(path)) {
+    const subject = `bound_subject=${subjectOf({ namespace, account })}`;
+    const fields = ['role_type=jwt', 'user_claim=sub', `bound_audiences=${audience}`, subject];
+    return [WRITE_POLICY, action('writeBackupRole', { role, fields })];
+  }
+  const config = 'kubernetes_host=https://kubernetes.default.svc';
+  const fields = [
+    `audience=${audience}`,
+    `bound_service_account_names=${account}`,
+    `bound_service_account_namespaces=${namespace}`,
+  ];
+  return [
+    action('enableAuth', { type: 'kubernetes', path, config }),
+    WRITE_POLICY,
+    action('writeBackupRole', { role, fields }),
+  ];
+}

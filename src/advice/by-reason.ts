@@ -1,0 +1,113 @@
+import type { UnusableSecret } from '../api/cluster/status.ts';
+import type { Condition } from '../api/condition.ts';
+import type { Component } from '../model/names.ts';
+import { action, type Action, type SecretPurpose } from './actions.ts';
+import type { Advice } from './advice.ts';
+import { SEAL_KEY_FIELD } from './on-seal-keys.ts';
+import type { Subject } from './subject.ts';
+
+type Fix = (subject: Subject) => Action | Action[];
+
+const describe: Fix = ({ names }) => action('describe', { kind: 'openbaocluster', name: names.cluster });
+const edit: Fix = ({ names }) => action('edit', { kind: 'openbaocluster', name: names.cluster });
+const doctor: Fix = ({ names: { cluster } }) => action('doctor', { cluster });
+const backUp: Fix = ({ names: { cluster } }) => action('backUp', { cluster });
+const rehearse: Fix = ({ names }) => action('startJob', { cronJob: names.rehearsal, prefix: 'retry' });
+const describeAll =
+  (kind: string, component: Component): Fix =>
+  ({ names: { cluster } }) =>
+    action('describeComponent', { kind, cluster, component });
+
+/** What a Secret is for, by the field that names it. All others have the credentials of a bucket. */
+const PURPOSES: Readonly<Record<string, SecretPurpose>> = {
+  'spec.backup.tokenSecretRef': 'token',
+  'spec.backup.appRoleSecretRef': 'appRole',
+  'spec.external.caSecretRef': 'ca',
+  'spec.external.clientCertSecretRef': 'clientCertificate',
+};
+
+/** Creates or completes the Secrets that the status lists. Older operators list none. */
+const fixSecrets: Fix = (subject) => {
+  const secrets = subject.status.unusableSecrets?.filter(({ field }) => field !== SEAL_KEY_FIELD) ?? [];
+  return secrets.length === 0 ? describe(subject) : secrets.map((secret) => fixSecret(secret, subject));
+};
+
+function fixSecret(
+  { field, name, exists, missingKeys: keys = [] }: UnusableSecret,
+  { spec }: Subject,
+): Action {
+  const provider = spec.backup?.target?.provider;
+  const purpose = PURPOSES[field] ?? (provider === 'gcs' || provider === 'azure' ? provider : 's3');
+  if (!exists) return action('createSecret', { name, purpose });
+  return keys.length === 0 ? action('edit', { kind: 'secret', name }) : action('addToSecret', { name, keys });
+}
+
+/** Leaves out members whose disk is unknown: it could not be retained. */
+const replaceOldVolumes: Fix = (subject) => {
+  const { oldVolumes = [] } = subject.status;
+  const pods = oldVolumes.flatMap(({ member, volume }) => (volume === undefined ? [] : member));
+  const disks = oldVolumes.flatMap(({ volume }) => volume ?? []);
+  return pods.length === 0 ? describe(subject) : action('replaceVolumes', { pods, disks });
+};
+
+/** What to do, in this order, by the reason of a condition. */
+const FIXES: Readonly<Record<string, readonly Fix[]>> = {
+  NeedsAttention: [edit],
+  ScheduleNotValid: [edit],
+  ChangedTooLate: [edit],
+  StorageCannotGrow: [edit],
+  VolumeGrowing: [describeAll('pvc', 'server')],
+  MemberStuck: [edit],
+  NetworkClosed: [edit],
+  SecretNotUsable: [fixSecrets],
+  AudienceMismatch: [
+    ({ spec }) => action('readRole', { role: `auth/jwt/role/${spec.backup?.jwtAuthRole ?? 'backup'}` }),
+  ],
+  TargetNotUsable: [doctor],
+  LastRunFailed: [doctor, backUp],
+  Late: [doctor, backUp],
+  TooOld: [backUp, edit, doctor],
+  BackupMissing: [backUp, doctor],
+  BackupDamaged: [backUp],
+  QuorumLost: [({ names: { cluster } }) => action('rescue', { cluster })],
+  DataMissing: [({ names: { cluster } }) => action('createClusterAgain', { cluster })],
+  OldVolume: [replaceOldVolumes],
+  OtherData: [replaceOldVolumes],
+  NoBackupYet: [backUp],
+  PodStuck: [describeAll('jobs,pods', 'backup')],
+  LoginRefused: [() => action('showOperatorLog', {})],
+};
+
+/** Overrides for external servers. */
+const EXTERNAL_FIXES: typeof FIXES = {
+  NoLeader: [edit],
+  NotOpenBao: [edit],
+  WrongServerName: [edit],
+  ClientCertificateRefused: [edit],
+  Unreachable: [doctor],
+  CertificateNotTrusted: [
+    ({ spec }) => action('replaceCaSecret', { name: spec.external?.caSecretRef?.name ?? 'openbao-ca' }),
+  ],
+  Sealed: [() => action('unseal', {})],
+};
+
+/** For `BackupRestorable`, whose reasons have other fixes than those with the same name above. */
+const REHEARSAL_FIXES: typeof FIXES = {
+  BackupDamaged: [backUp, rehearse],
+  OlderBackupDamaged: [rehearse],
+  RehearsalFailed: [rehearse],
+  TooOld: [rehearse],
+  PodStuck: [describeAll('jobs,pods', 'rehearsal')],
+  ScheduleNotValid: [edit],
+};
+
+/** The message of a condition, with the actions for its reason. Empty without a condition. */
+export function adviceOnCondition(condition: Condition | undefined, subject: Subject): Advice[] {
+  if (condition === undefined) return [];
+  const { type, reason, message } = condition;
+  const fixes =
+    type === 'BackupRestorable'
+      ? REHEARSAL_FIXES[reason]
+      : ((subject.spec.external && EXTERNAL_FIXES[reason]) ?? FIXES[reason]);
+  return [{ says: message, actions: (fixes ?? [describe]).flatMap((fix) => fix(subject)) }];
+}

@@ -1,0 +1,170 @@
+import { DEFAULT_AUDIENCE } from '../api/audience.ts';
+import type { Condition } from '../api/condition.ts';
+import { withoutStop, type FailureCode } from '../base/failure.ts';
+import { shellWord } from '../base/shell.ts';
+import { BACKUP_COPIED, copyJobName, isFailing, type CopyStatus } from '../health/copies.ts';
+import { BACKUPS_INTACT } from '../health/intact.ts';
+import { LIST_BACKUPS } from '../health/losses.ts';
+import { action, type Action } from './actions.ts';
+import type { Advice } from './advice.ts';
+import { actionsToFixLogin, LOGIN_REASONS } from './backup-login.ts';
+import { adviceOnCondition } from './by-reason.ts';
+import { describeLoss, predecessorChoice } from './decisions.ts';
+import { lackingSealKeys, loadKeyFile } from './on-seal-keys.ts';
+import { conditionOf, type Subject } from './subject.ts';
+
+/** Advice on backups that cannot be made, fail, or have not begun. */
+export function adviceOnRuns(subject: Subject): Advice[] {
+  const { spec, members } = subject;
+  if (spec.backup === undefined) return [];
+  // What keeps backups from being made is also why the last one failed.
+  const unready = conditionOf(subject, 'BackupReady', 'False');
+  if (unready && LOGIN_REASONS.includes(unready.reason)) return [adviceOnLogin(unready, subject)];
+  if (unready) return adviceOnCondition(unready, subject);
+  const health = conditionOf(subject, 'BackupHealthy');
+  if (health === undefined || health.reason === 'SealKeyMissing') return [];
+  if (health.reason !== 'NoBackupYet')
+    return health.status === 'False' ? adviceOnCondition(health, subject) : [];
+  // A first backup would fail without a leader. The advice on a predecessor has a backup as one of its choices.
+  const hasLeader =
+    members.length === 0
+      ? conditionOf(subject, 'Ready', 'True') !== undefined
+      : members.some(({ active }) => active);
+  const isUndecided = conditionOf(subject, 'PredecessorBackups', 'True') !== undefined;
+  return hasLeader && !isUndecided ? adviceOnCondition(health, subject) : [];
+}
+
+/** The actions come from the spec, and never from the message, which may quote a server. */
+function adviceOnLogin({ reason, message }: Condition, { names, spec, status }: Subject): Advice {
+  const { loginAudience, loginProblem } = status.backup ?? {};
+  const endsWithCommands = reason === 'LoginRefused' || reason === 'PolicyMissing';
+  // Older operators do not report the audience, so only the commands in their message are right.
+  if (endsWithCommands && loginAudience === undefined) return { says: message, actions: [] };
+  const backup = { ...spec.backup, certAuthRole: spec.external?.certAuthRole };
+  const actions = actionsToFixLogin(reason, { names, backup, audience: loginAudience ?? DEFAULT_AUDIENCE });
+  const says = loginProblem ?? message;
+  return spec.external
+    ? { says, actions }
+    : { says, actions, login: action('logIn', { cluster: names.cluster }) };
+}
+
+/** Failures after which a store may not come back. */
+const STORE_LOST: ReadonlySet<string | undefined> = new Set<FailureCode>([
+  'store-unreachable',
+  'bucket-missing',
+]);
+
+/** Adds to the advice on failing backups what to do if the store is gone for good. */
+export function withLostStore(advice: Advice, { names: { cluster }, spec, status }: Subject): Advice {
+  const { targetFailure, lastFailure, consecutiveFailures = 0 } = status.backup ?? {};
+  const failure = targetFailure ?? (consecutiveFailures > 0 ? lastFailure : undefined);
+  if (!STORE_LOST.has(failure?.code)) return advice;
+  const copies = spec.backup?.copies?.map(({ name }) => name) ?? [];
+  const flags = copies.map((copy) => `--copy=${shellWord(copy)}`).join(' or ');
+  const restore = copies.length === 0 ? '' : ` Only if the data is lost too, use restore ${flags}.`;
+  return {
+    ...advice,
+    says: `${withoutStop(advice.says)}. If the store is gone for good, give spec.backup.target another bucket.${restore}`,
+    actions: [...advice.actions, ...copies.map((copy) => action('listBackups', { cluster, copy }))],
+  };
+}
+
+/** Advice on backups of an earlier cluster with the same name. */
+export function adviceOnPredecessor(subject: Subject): Advice[] {
+  const choice = predecessorChoice(subject.status.backup ?? {}, subject.names.cluster);
+  if (choice === undefined || conditionOf(subject, 'PredecessorBackups', 'True') === undefined) return [];
+  const lacking = lackingSealKeys(subject);
+  if (lacking === undefined) return [{ ...choice, says: `${choice.says}:` }];
+  const says = `${choice.says}. Backups need the seal key ${lacking}, which this cluster does not have: load its file before a restore.`;
+  return [{ says, actions: [loadKeyFile(subject), ...choice.actions] }];
+}
+
+/** Advice on held retention. The actions that recover the data come before the one that accepts its loss. */
+export function adviceOnRetention(subject: Subject): Advice[] {
+  const held = conditionOf(subject, 'RetentionHeld', 'True');
+  if (held === undefined) return [];
+  const { retentionHeld } = subject.status.backup ?? {};
+  if (retentionHeld === undefined) return [{ says: held.message, actions: [] }];
+  const { message, backup, lastGood } = retentionHeld;
+  const { cluster } = subject.names;
+  const accept = action('acceptBackup', { cluster, backup });
+  if (held.reason === 'SnapshotsMissing') {
+    const fix =
+      'Find out what deletes them, such as a lifecycle rule. Run the command if they are no longer needed.';
+    return [{ says: `Backups are missing: ${message}. ${fix}`, actions: [accept] }];
+  }
+  const source = lastGood === undefined ? { cluster, before: 'TIME' } : { cluster, backup: lastGood };
+  const says =
+    `Retention is held: ${message}. If data was lost, recover a folder or an engine, or restore everything, from ` +
+    `${lastGood ?? 'a backup before the loss'}. Run the last command only if the present data is right: it lets retention delete the old data.`;
+  return [{ says, actions: [action('recoverFolder', source), action('restore', source), accept] }];
+}
+
+/** Advice for the time between a listing that `doctor` has requested and its result in the status. */
+export function adviceOnListing({ cluster, names, spec, status }: Subject): Advice[] {
+  const requested = Date.parse(cluster.metadata.annotations?.[LIST_BACKUPS] ?? '');
+  const { listedTime, count, targetFailure } = status.backup ?? {};
+  // Without a count, the status claims nothing about the bucket. A listing that has failed is reported by BackupReady.
+  if (spec.backup === undefined || count === undefined || targetFailure !== undefined) return [];
+  if (Number.isNaN(requested) || Date.parse(listedTime ?? '') >= requested) return [];
+  const says =
+    'The bucket has other backups than this status shows. The operator has not listed it again yet.';
+  return [{ says, actions: [action('doctor', { cluster: names.cluster })] }];
+}
+
+/** Advice on backups that have recently vanished or were overwritten. */
+export function adviceOnLoss(subject: Subject): Advice[] {
+  const condition = conditionOf(subject, BACKUPS_INTACT, 'False');
+  if (condition === undefined) return [];
+  const { cluster } = subject.names;
+  const { lastLoss, lastSuccess } = subject.status.backup ?? {};
+  const { time = '', asOf } = lastLoss ?? {};
+  const isBackedUp = Date.parse(lastSuccess?.time ?? '') > Date.parse(time);
+  const what = lastLoss === undefined ? condition.message : describeLoss(lastLoss);
+  // A restore is not among the actions: it would discard the newer data of a cluster that serves.
+  return [
+    {
+      says: asOf === undefined ? what : `${what} with restore --as-of=${shellWord(asOf)}`,
+      actions: [
+        ...(isBackedUp ? [] : [action('backUp', { cluster })]),
+        action('listBackups', { cluster, asOf }),
+      ],
+    },
+  ];
+}
+
+/** Advice on rehearsals that fail, unless other advice has their cause. */
+export function adviceOnRehearsals(subject: Subject): Advice[] {
+  const restorable = conditionOf(subject, 'BackupRestorable', 'False');
+  if (restorable?.reason === 'SealKeyMissing') return [];
+  if (conditionOf(subject, 'BackupHealthy')?.reason === 'BackupMissing') return [];
+  return adviceOnCondition(restorable, subject).map(({ says, actions }) => ({
+    says: `Backups may not be restorable: ${says}`,
+    actions,
+  }));
+}
+
+/** Advice for each copy that needs attention. */
+export function adviceOnCopies(subject: Subject): Advice[] {
+  const copied = conditionOf(subject, BACKUP_COPIED);
+  if (copied?.reason === 'Refused') return adviceOnCondition(copied, subject);
+  return (subject.status.backup?.copies ?? [])
+    .filter(({ reason }) => isFailing(reason))
+    .map((copy) => ({
+      says: `The copy ${copy.name} needs attention: ${copy.message}`,
+      actions: actionsForCopy(copy, subject.names.cluster),
+    }));
+}
+
+function actionsForCopy({ name, reason, retentionHeld }: CopyStatus, cluster: string): Action[] {
+  const job = copyJobName(cluster, name);
+  if (reason === 'CopyRetentionHeld' && retentionHeld)
+    return [action('acceptBackup', { cluster, backup: retentionHeld.backup })];
+  if (reason === 'PodStuck' || reason === 'CopyBehind')
+    return [action('describe', { kind: 'job', name: job })];
+  // Deleting the Job starts the next run.
+  const [log, runAgain] = [action('showJobLog', { job }), action('deleteJob', { job })];
+  if (reason === 'CopyFailed') return [log, runAgain];
+  if (reason === 'BackupSkipped') return [log, action('backUp', { cluster }), runAgain];
+  return [action('edit', { kind: 'openbaocluster', name: cluster })];
+}

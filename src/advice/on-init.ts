@@ -1,0 +1,95 @@
+import { isInitProgressing } from '../api/cluster/init-from.ts';
+import type { Condition } from '../api/condition.ts';
+import { initRestoreName } from '../model/restores.ts';
+import { action, type Action } from './actions.ts';
+import type { Advice } from './advice.ts';
+import { awaitsSealKey, loadKeyFile } from './on-seal-keys.ts';
+import { ageOf, conditionOf, type ObservedCluster, type Subject } from './subject.ts';
+
+/** Milliseconds for which a start from a backup that may not be the latest is noted, also without its source. */
+const UNCHECKED_NOTE = 30 * 24 * 3_600_000;
+
+/** The condition `Initialized`, while a cluster waits for the data of `spec.initFrom`. */
+export function pendingInit(observed: Pick<ObservedCluster, 'cluster'>): Condition | undefined {
+  return conditionOf(observed, 'Initialized', 'False');
+}
+
+/** What a cluster that comes back from a backup waits for. */
+export function adviceOnInit(init: Condition, subject: Subject): Advice {
+  return { says: init.message, actions: [actionFor(init, subject)] };
+}
+
+function actionFor(init: Condition, subject: Subject): Action {
+  const { cluster } = subject.names;
+  if (isInitProgressing(init)) return action('waitUntilReady', { cluster });
+  if (awaitsSealKey(init)) return loadKeyFile(subject);
+  if (init.reason === 'RestoreFailed')
+    return action('describe', { kind: 'openbaorestore', name: initRestoreName(cluster) });
+  // Older operators do not report awaitsChoice, but their message has the command.
+  if (init.reason === 'SourceInUse' || subject.status.initFrom?.awaitsChoice === true)
+    return action('chooseFirstBackup', { cluster, uid: subject.cluster.metadata.uid, backup: 'KEY' });
+  // The other causes are in the store or in the spec, and the message has their fix.
+  return action('describe', { kind: 'openbaocluster', name: cluster });
+}
+
+/** Where a cluster found no backup, if it has started empty for that reason. */
+export function emptyLocation(cluster: ObservedCluster['cluster'] | undefined): string | undefined {
+  const isEmpty = cluster && conditionOf({ cluster }, 'Initialized')?.reason === 'StartedEmpty';
+  return isEmpty ? cluster.status?.initFrom?.location : undefined;
+}
+
+/** What to do if {@link emptyLocation} was the wrong one. */
+export const IF_DATA_EXPECTED =
+  'If you expected data, check the bucket, pathPrefix, and the names of namespace and cluster, and correct them. Then see "The cluster came back empty" in the manual.';
+
+/** Advice on an empty start: a renamed namespace looks like a first installation. Removing `spec.initFrom.ifNone` acknowledges it. */
+export function adviceOnEmptyStart({ cluster, spec }: Subject): Advice[] {
+  const location = emptyLocation(cluster);
+  if (location === undefined || spec.initFrom?.ifNone !== 'Initialize') return [];
+  const says = `The cluster started EMPTY: there was no backup in ${location}. ${IF_DATA_EXPECTED} Otherwise remove spec.initFrom.ifNone.`;
+  return [{ says, actions: [] }];
+}
+
+/** Advice on data that may not be the latest. Removing `spec.initFrom.source` turns it into {@link hintOnUnchecked}. */
+export function adviceOnUnchecked(subject: Subject): Advice[] {
+  return hasSource(subject) ? describeUnchecked(subject, ' Then remove spec.initFrom.source.') : [];
+}
+
+/** A hint on data that may not be the latest, for a month after the start. */
+export function hintOnUnchecked(subject: Subject): Advice[] {
+  const age = ageOf(conditionOf(subject, 'Initialized')?.lastTransitionTime, subject);
+  return !hasSource(subject) && age < UNCHECKED_NOTE ? describeUnchecked(subject) : [];
+}
+
+function hasSource({ spec }: Subject): boolean {
+  return Object.keys(spec.initFrom?.source ?? {}).length > 0;
+}
+
+function describeUnchecked(subject: Subject, then = ''): Advice[] {
+  const { backup = 'a backup', unchecked } = subject.status.initFrom ?? {};
+  if (unchecked === undefined || conditionOf(subject, 'Initialized')?.reason !== 'Restored') return [];
+  const says =
+    `The data may not be the latest: the cluster started with ${backup}, and ${unchecked} could not be checked for later backups. ` +
+    `Unless that store is lost, look for one from before this start, and restore it.${then}`;
+  return [{ says, actions: [action('listBackups', { cluster: subject.names.cluster })] }];
+}
+
+/** No member starts until a backup is found, so the operator has not seen whether the disks have data. */
+export function hintOnKeptDisks(subject: Subject): Advice[] {
+  const reason = pendingInit(subject)?.reason;
+  if (reason !== 'SourceUnusable' && reason !== 'NoBackup') return [];
+  const says =
+    'If you have kept the disks of the lost cluster, it needs no backup. Without them, this starts it empty:';
+  return [
+    { says, actions: [action('patchSpec', { cluster: subject.names.cluster, spec: { initFrom: null } })] },
+  ];
+}
+
+/** A hint for a cluster with backups that would come back empty. */
+export function hintOnInitFrom({ spec, status, names: { cluster } }: Subject): Advice[] {
+  if ((spec.initFrom ?? spec.external) !== undefined || spec.backup === undefined) return [];
+  if (status.backup?.lastSuccess === undefined) return [];
+  const says =
+    'After a loss, this cluster would come back empty. Add initFrom: {} to the spec of its manifest, and it starts with its latest backup:';
+  return [{ says, actions: [action('patchSpec', { cluster, spec: { initFrom: {} } })] }];
+}
