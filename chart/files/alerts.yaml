@@ -1,5 +1,6 @@
 # Prometheus alerts, as installed by the chart. Without the Prometheus operator, list this file under `rule_files`.
 groups:
+  # Servers without Kubernetes use this group too, so the commands for each stand in the runbooks.
   - name: openbao-backups
     rules:
       - alert: OpenBaoBackupFailed
@@ -11,7 +12,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The last backup of {{ $labels.namespace }}/{{ $labels.name }} failed ({{ $labels.cause }})
-          description: '{{ $value }} consecutive failed run(s). `kubectl describe openbaocluster` shows the cause and the fix.'
+          description: '{{ $value }} consecutive failed run(s). The log of the run has the cause and the fix.'
           runbook_url: docs/runbooks/backup-failed.md
       - alert: OpenBaoBackupStoreUnreachable
         expr: |-
@@ -26,7 +27,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Backups of {{ $labels.namespace }}/{{ $labels.name }} cannot access their bucket
-          description: '`kubectl describe openbaocluster` shows the error of the object store and the fix.'
+          description: There are no new backups. Check that the store responds, the bucket exists, and its credentials are valid.
           runbook_url: docs/runbooks/backup-store-unreachable.md
       - alert: OpenBaoBackupLate
         expr: |-
@@ -40,7 +41,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A scheduled backup of {{ $labels.namespace }}/{{ $labels.name }} is missing
-          description: No run has failed. `kubectl describe openbaocluster` shows when the backup was due, or what is wrong with the schedule.
+          description: No run has failed. Check that the schedule is valid, and that it still starts runs.
           runbook_url: docs/runbooks/backup-late.md
       - alert: OpenBaoBackupNeverRan
         expr: |-
@@ -51,7 +52,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: No backup of {{ $labels.namespace }}/{{ $labels.name }} exists
-          description: The cluster was created {{ $value | humanizeDuration }} ago and has spec.backup, but has never been backed up.
+          description: The cluster has been set up for {{ $value | humanizeDuration }}, but has never been backed up.
           runbook_url: docs/runbooks/backup-never-ran.md
       - alert: OpenBaoBackupNotRestorable
         expr: max by (namespace, name, reason) (openbao_cluster_condition{type="BackupRestorable", status="False"})
@@ -59,7 +60,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The latest backup of {{ $labels.namespace }}/{{ $labels.name }} may not be restorable ({{ $labels.reason }})
-          description: A rehearsal failed or is overdue, or the seal key is missing. `kubectl describe openbaocluster` shows the cause and the fix.
+          description: A rehearsal failed or is overdue, or the seal key is missing. Do not rely on the backups until a rehearsal succeeds.
           runbook_url: docs/runbooks/backup-not-restorable.md
       - alert: OpenBaoBackupUnusable
         expr: |-
@@ -105,7 +106,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The copy {{ $labels.copy }} of the backups of {{ $labels.namespace }}/{{ $labels.name }} is failing or behind
-          description: Backups are still made. `kubectl openbao status` shows the cause and the fix.
+          description: Backups are still made. The log of the last copy has the cause and the fix.
           runbook_url: docs/runbooks/copy-failing.md
       - alert: OpenBaoPredecessorBackups
         expr: |-
@@ -122,7 +123,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Retention of {{ $labels.namespace }}/{{ $labels.name }} is held ({{ $labels.reason }})
-          description: The latest backup lacks data of an older one, or the executor is too old. `kubectl describe openbaocluster` has the details.
+          description: The latest backup lacks data of an older one, or the executor is too old. Get the data back, or accept the loss.
           runbook_url: docs/runbooks/retention-held.md
   - name: openbao-clusters
     rules:

@@ -29,3 +29,19 @@ test.each(alerts())('$alert has a runbook with its meaning and what to do', ({ a
   expect(page).toContain(`# ${alert}\n`);
   expect(page).toContain('## What to do');
 });
+
+/** What docs/servers/set-up.md extracts for servers without Kubernetes: the file up to the group of clusters. */
+const [forServers = ''] = readFileSync('chart/files/alerts.yaml', 'utf8').split('name: openbao-clusters');
+
+test.each(alerts().filter(({ alert }) => forServers.includes(`alert: ${alert}\n`)))(
+  '$alert needs no Kubernetes, and its runbook has the steps with and without it',
+  ({ annotations }) => {
+    expect(JSON.stringify(annotations)).not.toMatch(/kubectl|spec\./);
+    const [inKubernetes, onServers] = readFileSync(annotations.runbook_url, 'utf8').split(
+      '**Without Kubernetes:**',
+    );
+    expect(inKubernetes).toContain('kubectl');
+    expect(onServers).toEqual(expect.not.stringContaining('kubectl'));
+    expect(onServers).toBeDefined();
+  },
+);
