@@ -6,7 +6,16 @@ import { guideExamples, merge, SMALLEST } from '../../src/api/testing/examples.t
 import type { KubeObject } from '../../src/kube/object.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-const PAGES = ['backups', 'external', 'production', 'rehearsals', 'restore', 'stores'];
+const PAGES = [
+  'back-up/backups',
+  'back-up/rehearsals',
+  'back-up/retention',
+  'back-up/stores',
+  'outage/rebuild',
+  'outage/restore',
+  'run/existing-servers',
+  'run/production',
+];
 /** Samples with only kinds of other projects, which a server does not know without their CRDs. */
 const FOREIGN = ['docs/samples/cert-manager.yaml', 'docs/samples/gateway.yaml'];
 

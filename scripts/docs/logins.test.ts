@@ -21,7 +21,7 @@ function clustersIn(file: string): ClusterManifest[] {
     .filter(({ kind }) => kind === 'OpenBaoCluster');
 }
 
-const clusters = globSync('docs/{,samples/}*.{md,yaml}')
+const clusters = globSync(['docs/**/*.md', 'docs/samples/*.yaml'])
   .filter((file) => file !== RESTORED)
   .flatMap((file) => clustersIn(file).map((cluster) => [file, cluster] as const))
   // The logins of external servers are created manually.
