@@ -85,11 +85,19 @@ export function hintOnKeptDisks(subject: Subject): Advice[] {
   ];
 }
 
-/** A hint for a cluster with backups that would come back empty. */
-export function hintOnInitFrom({ spec, status, names: { cluster } }: Subject): Advice[] {
-  if ((spec.initFrom ?? spec.external) !== undefined || spec.backup === undefined) return [];
-  if (status.backup?.lastSuccess === undefined) return [];
+/** A hint for a cluster with backups that would, or might, come back empty. */
+export function hintOnInitFrom(subject: Subject): Advice[] {
+  const { spec, status } = subject;
+  const { cluster } = subject.names;
+  if (spec.external !== undefined || spec.backup === undefined || status.backup?.lastSuccess === undefined)
+    return [];
+  if (spec.initFrom === undefined) {
+    const says =
+      'After a loss, this cluster would come back empty. Add initFrom: {} to the spec of its manifest, and it starts with its latest backup:';
+    return [{ says, actions: [action('patchSpec', { cluster, spec: { initFrom: {} } })] }];
+  }
+  if (spec.initFrom.ifNone !== 'Initialize' || adviceOnEmptyStart(subject).length > 0) return [];
   const says =
-    'After a loss, this cluster would come back empty. Add initFrom: {} to the spec of its manifest, and it starts with its latest backup:';
-  return [{ says, actions: [action('patchSpec', { cluster, spec: { initFrom: {} } })] }];
+    'After a loss, a mistyped pathPrefix or name would start this cluster empty. Remove ifNone from initFrom in its manifest:';
+  return [{ says, actions: [action('patchSpec', { cluster, spec: { initFrom: { ifNone: null } } })] }];
 }

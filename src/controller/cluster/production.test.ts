@@ -23,6 +23,11 @@ test('a cluster that would come back empty is not', () => {
   expect(message).toMatch(/^spec.initFrom: /);
 });
 
+test('nor is one that a mistyped prefix would start empty', () => {
+  const spec = clusterSpecSchema.parse({ ...whole, initFrom: { ifNone: 'Initialize' } });
+  expect(productionFinding(spec, [healthy]).message).toMatch(/^spec.initFrom.ifNone: remove it/);
+});
+
 test('what is missing is listed with its field and what to do about it', () => {
   const { status, message } = productionFinding(clusterSpecSchema.parse({ replicas: 1 }), []);
   expect(status).toBe('False');

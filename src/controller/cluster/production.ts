@@ -27,6 +27,10 @@ const FOR_SERVERS: readonly Recommendation[] = [
     'initFrom: set {}, so that the cluster comes back with its latest backup after a loss, and not empty',
   ],
   [
+    ({ initFrom }) => initFrom?.ifNone === 'Initialize',
+    'initFrom.ifNone: remove it after the first installation, or a mistyped pathPrefix or name starts the cluster empty after a loss',
+  ],
+  [
     ({ resources }) => resources?.requests === undefined,
     'resources.requests: set them, or members are evicted first',
   ],

@@ -408,6 +408,20 @@ test('INIT-3: an empty start needs attention until ifNone is removed', () => {
   expect(startedWith('Fail')).toMatchObject({ state: 'healthy', attention: [], hints: [] });
 });
 
+test('a cluster with backups that a mistyped prefix would start empty is told to remove ifNone', () => {
+  const { state, hints } = afterInit('Restored', { ifNone: 'Initialize' }, { backup: 'old.snap' });
+  expect([state, hints]).toEqual([
+    'healthy',
+    [
+      {
+        says: expect.stringContaining('Remove ifNone'),
+        commands: [expect.stringContaining('{"initFrom":{"ifNone":null}}')],
+      },
+    ],
+  ]);
+  expect(afterInit('StartedEmpty', { ifNone: 'Initialize' }, { location: 's3://own' }).hints).toEqual([]);
+});
+
 test('status advises a backup after the restore of another one than the latest', () => {
   const key = 'prod/prod/20200102T030000.000Z-scheduled-0123abcd.snap';
   const { backup } = stateOf('prod').cluster.status ?? {};
