@@ -1,3 +1,4 @@
+import { stripVTControlCharacters } from 'node:util';
 import { joinWords, toned, type Words } from './words.ts';
 
 /** Columns that every terminal has. */
@@ -12,6 +13,13 @@ export function wrap(text: string, indent: number, label = ''): string {
     else lines[lines.length - 1] = line === '' ? word : `${line} ${word}`;
   }
   return lines.map((line, index) => (index === 0 ? label : '').padEnd(indent) + line).join('\n');
+}
+
+/** The `fit` of a reader with a terminal. The label may have colours. */
+export function fitParagraph(label: string, body: string): string {
+  const [first = '', ...rest] = body.split('\n');
+  const indent = stripVTControlCharacters(label).length;
+  return [label + wrap(first, indent).slice(indent), ...rest].join('\n');
 }
 
 /** Wraps a shell command to {@link WIDTH} with line continuations. */

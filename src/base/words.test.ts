@@ -1,6 +1,21 @@
 import { expect, test } from '@jest/globals';
 import { asFailure, Failure } from './failure.ts';
-import { byPlace, field, flag, isAlarming, joinWords, render, warning, words, type Reader } from './words.ts';
+import {
+  byPlace,
+  field,
+  flag,
+  isAlarming,
+  joinWords,
+  KUBERNETES,
+  note,
+  ofDestination,
+  render,
+  renderAll,
+  warning,
+  words,
+  type Reader,
+} from './words.ts';
+import { fitParagraph } from './layout.ts';
 
 const MACHINE: Reader = {
   place: 'machine',
@@ -38,4 +53,29 @@ test('a failure that is given another hint keeps its words and its data', () => 
     hint: 'Remove --pin.',
   });
   expect(render(second.words, MACHINE)).toBe('pin in backup.yaml fails');
+});
+
+test("a setting of a copy's destination has its own name", () => {
+  const reader = { ...MACHINE, nameInDestination: () => 'pin in copy.yaml' };
+  expect(render(words`${flag('pin')}, ${ofDestination(flag('pin'))}`, reader)).toBe(
+    'pin in backup.yaml, pin in copy.yaml',
+  );
+});
+
+test('a terminal wraps a note below its label, but not a command on its own line', () => {
+  const [long, command] = ['word '.repeat(20).trim(), `  run ${'--flag '.repeat(20)}`];
+  const text = note(`${long}\n${command}`);
+  expect(String(text)).toBe(`note: ${long}\n${command}`);
+  expect(render(text, { ...KUBERNETES, fit: fitParagraph }).split('\n')).toEqual([
+    `note:${' word'.repeat(15)}`,
+    `     ${' word'.repeat(5)}`,
+    command,
+  ]);
+});
+
+test('each text in data is worded, and the rest is left as it is', () => {
+  const kept = [{ time: new Date(0) }];
+  const worded = renderAll<{ notes: string[]; kept: object }>({ notes: ['a', flag('pin')], kept }, MACHINE);
+  expect(worded.notes).toEqual(['a', 'pin in backup.yaml']);
+  expect(worded.kept).toBe(kept);
 });

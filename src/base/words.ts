@@ -13,7 +13,9 @@ type Part =
   | string
   | { readonly setting: SettingRef }
   | { readonly kubernetes: Words; readonly machine: Words }
-  | { readonly tone: Tone; readonly text: Words };
+  | { readonly tone: Tone; readonly text: Words }
+  | { readonly label: Words; readonly body: Words }
+  | { readonly ofDestination: Words };
 
 /** Text with parts that depend on its reader. As a string it is worded for Kubernetes, without colours. */
 export class Phrase {
@@ -40,6 +42,10 @@ export interface Reader {
   readonly nameOf: (setting: SettingRef) => string;
   /** Makes a part stand out; without it, none does. */
   readonly style?: ((tone: Tone, text: string) => string) | undefined;
+  /** Lays out a {@link paragraph}; without it, each is one line. */
+  readonly fit?: ((label: string, body: string) => string) | undefined;
+  /** What the reader calls a setting of a copy's destination; the default is `nameOf`. */
+  readonly nameInDestination?: Reader['nameOf'] | undefined;
 }
 
 /** Somebody who reads a status, or the log of a Job. */
@@ -86,6 +92,21 @@ export function warning(text: Words): Words {
   return words`${toned('warning', 'warning:')} ${text}`;
 }
 
+/** A remark below a result. */
+export function note(text: Words, indent = ''): Phrase {
+  return paragraph(words`${indent}${toned('warning', 'note:')} `, text);
+}
+
+/** A line that a terminal wraps, with the body indented by its label. Lines after the first stay whole, since they may be commands. */
+export function paragraph(label: Words, body: Words): Phrase {
+  return new Phrase([{ label, body }]);
+}
+
+/** Text whose settings are those of a copy's destination, not of its source. */
+export function ofDestination(text: Words): Words {
+  return text instanceof Phrase ? new Phrase([{ ofDestination: text }]) : text;
+}
+
 /** Whether a part of the text is a warning, or worse. */
 export function isAlarming(text: Words): boolean {
   if (!(text instanceof Phrase)) return false;
@@ -97,12 +118,39 @@ export function isAlarming(text: Words): boolean {
 /** Words a text for its reader. */
 export function render(text: Words, reader: Reader): string {
   if (!(text instanceof Phrase)) return text;
-  const worded = text.parts.map((part) => {
-    if (typeof part === 'string') return part;
-    if ('setting' in part) return reader.nameOf(part.setting);
-    if (!('tone' in part)) return render(part[reader.place], reader);
-    const inner = render(part.text, reader);
-    return reader.style?.(part.tone, inner) ?? inner;
-  });
-  return worded.join('');
+  return text.parts.map((part) => renderPart(part, reader)).join('');
+}
+
+function renderPart(part: Part, reader: Reader): string {
+  if (typeof part === 'string') return part;
+  if ('setting' in part) return reader.nameOf(part.setting);
+  if ('kubernetes' in part) return render(part[reader.place], reader);
+  if ('ofDestination' in part)
+    return render(part.ofDestination, { ...reader, nameOf: reader.nameInDestination ?? reader.nameOf });
+  if ('label' in part) {
+    const { fit = (label: string, body: string) => label + body } = reader;
+    return fit(render(part.label, reader), render(part.body, reader));
+  }
+  const inner = render(part.text, reader);
+  return reader.style?.(part.tone, inner) ?? inner;
+}
+
+/** Data in which any text may not be worded yet. */
+export type Unworded<T> = string extends T
+  ? T | Phrase
+  : T extends object
+    ? { readonly [K in keyof T]: Unworded<T[K]> }
+    : T;
+
+/** Words each text in arrays and plain objects. What has none is not copied: a listing can be large. */
+export function renderAll<T>(data: Unworded<T>, reader: Reader): T {
+  const visit = (value: unknown): unknown => {
+    if (value instanceof Phrase) return render(value, reader);
+    if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value;
+    const entries = Object.entries(value as Record<string, unknown>);
+    const worded = entries.map(([name, each]) => [name, visit(each)] as const);
+    if (worded.every(([, each], index) => each === entries[index]?.[1])) return value;
+    return Array.isArray(value) ? worded.map(([, each]) => each) : Object.fromEntries(worded);
+  };
+  return visit(data) as T;
 }
