@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { ReportedResult } from '../../src/api/report.ts';
+import { shortId } from '../../src/archive/short-id.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
@@ -40,7 +41,7 @@ test.concurrent(
     const { exitCode, report } = await restore(production, 'latest', '--dry-run');
     expect([exitCode, report?.failure?.hint]).toEqual([
       2,
-      expect.stringMatching(`restore ${held.backup?.key}.*\n.*restore ${key}`),
+      expect.stringMatching(`restore ${shortId(held.backup?.key ?? '')}.*\n.*restore ${shortId(key)}`),
     ]);
 
     // The clone now has the tokens of production.

@@ -10,12 +10,13 @@ const report = { version: 1, command: 'backup', ok: true } as const;
 const run = { report, settings: { cluster: 'bao' }, scheduled: true, took: 1 };
 
 /** Reports a success to a URL, and gives the line for the log. */
-async function reportTo(url: string, env = {}, timeout = 10_000): Promise<string | undefined> {
-  const line = await notify(
+async function reportTo(url: string, env = {}, timeout = 10_000): Promise<string> {
+  const lines = await notify(
     'backup',
     { ...run, env: { BACKUP_SUCCESS_URL: url, ...env } },
     { timeout, firstDelay: 1 },
   );
+  const line = lines.join('\n');
   expect(line).not.toContain(TOKEN);
   return line;
 }
@@ -124,7 +125,7 @@ test('a good run warns of a URL for failures that is none, and a failure at the 
   );
   const failed = { ...report, failure: { code: 'store-failed', exitCode: 27, message: 'down' } };
   const env = { BACKUP_SUCCESS_URL: url, BACKUP_FAILURE_URL: url };
-  expect(await notify('backup', { ...run, report: failed, env })).toMatch(
+  expect(String(await notify('backup', { ...run, report: failed, env }))).toMatch(
     /^warning: .* records a failure as a success/,
   );
 });

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { shortId } from '../../src/archive/short-id.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
@@ -30,7 +31,9 @@ test('after a rollback, latest is not restored until the next backup, and a test
   const { exitCode, report } = await restore('latest');
   expect([exitCode, report?.failure?.hint]).toEqual([
     2,
-    expect.stringMatching(`backup-executor restore ${bad}.*\n +backup-executor restore ${good}`),
+    expect.stringMatching(
+      `backup-executor restore ${shortId(bad)}.*\n +backup-executor restore ${shortId(good)}`,
+    ),
   ]);
   expect(await harness.run(['verify'])).toMatchObject({
     exitCode: 0,

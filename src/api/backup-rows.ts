@@ -21,7 +21,7 @@ export const backupRowSchema = z.object({
 export type BackupRow = Readonly<z.output<typeof backupRowSchema>>;
 
 /** The table that `list` prints, in the executor and the plugin. On a terminal it lacks index and name: the ID is enough to act. */
-export function backupListing(rows: readonly BackupRow[], isTerminal: boolean): Words {
+export function backupListing(rows: readonly BackupRow[], isTerminal = false): Words {
   const cells = rows.map(({ id, key, finished, kind, bytes, raftIndex, marks }) => [
     id,
     finished.slice(0, 19).replace('T', ' '),
@@ -39,9 +39,4 @@ export function backupListing(rows: readonly BackupRow[], isTerminal: boolean): 
     ...(isTerminal ? ['NOTES'] : ['INDEX', 'KEY']),
   ];
   return listing([header, ...cells.map((row) => row.map(printable))], isTerminal);
-}
-
-/** The table of {@link backupListing} in a pipe. */
-export function backupTable(rows: readonly BackupRow[]): string {
-  return String(backupListing(rows, false));
 }

@@ -91,11 +91,11 @@ export const RETENTION_SETTINGS = {
   keepYearly: keepSetting('yearly', 'years'),
   pinned: {
     flag: 'pin',
-    value: 'KEYS',
+    value: 'BACKUPS',
     env: 'BACKUP_RETENTION_PINNED',
     field: 'spec.backup.retention.pinned',
     description:
-      'keys or IDs of backups that are never deleted, separated by commas; flags, variable and file add up',
+      'IDs or names of backups that are never deleted, separated by commas; flags, variable and file add up',
     adds: true,
     parse: parsePins,
   },

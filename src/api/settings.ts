@@ -18,7 +18,7 @@ export const SETTINGS = {
     env: 'BACKUP_CREDENTIALS_DIR',
     field: 'spec.backup.target.credentialsSecretRef',
     description: 'folder with a file for each credential: accessKeyId, secretAccessKey, credentials.json, …',
-    default: 'the identity of the machine or pod',
+    default: 'the identity of the machine',
     parse: text,
   },
   storeTimeout: {
@@ -43,7 +43,7 @@ export const SETTINGS = {
     flag: 'namespace',
     value: 'NAME',
     env: 'BACKUP_NAMESPACE',
-    description: 'namespace of the cluster, part of the object key',
+    description: 'namespace of the cluster, part of the name of each backup',
     default: 'default',
     parse: plainName,
   },
@@ -51,7 +51,7 @@ export const SETTINGS = {
     flag: 'cluster',
     value: 'NAME',
     env: 'BACKUP_CLUSTER',
-    description: 'name of the cluster, part of the object key',
+    description: 'name of the cluster, part of the name of each backup',
     parse: plainName,
   },
   origin: {
@@ -94,10 +94,10 @@ export const SETTINGS = {
   ...RETENTION_SETTINGS,
   acceptedBackup: {
     flag: 'accepted-backup',
-    value: 'KEY',
+    value: 'BACKUP',
     env: 'BACKUP_ACCEPTED',
     description:
-      'key or ID of a backup that is right although it is of another cluster, or has less data, than those before it',
+      'full name of a backup that is right although it is of another cluster, or has less data, than those before it; its ID works until it is deleted',
     parse: text,
   },
   abandonedAfter: {

@@ -68,7 +68,7 @@ export function explain(command: Command, { details, ...rest }: HelpText): Comma
   // Not in the description itself, which shell completion prints on one line.
   const commandDescription = (): string => introduction(command.description(), details);
   command.createHelp = () => Object.assign(createHelp(), { commandDescription });
-  return command.addHelpText('after', () => helpText(rest, rootOf(command).name())());
+  return command.addHelpText('after', () => examplesAndTopics(rest, rootOf(command).name()));
 }
 
 function rootOf(command: Command): Command {
@@ -77,27 +77,19 @@ function rootOf(command: Command): Command {
 
 function introduction(summary: string, details: string | undefined): string {
   const first = summary.charAt(0).toUpperCase() + summary.slice(1) + (summary.endsWith('.') ? '' : '.');
-  return [wrap(first, 0), ...paragraphsOf(details)].join('\n\n');
+  return [first, ...(details?.split(/\n+/) ?? [])].map((paragraph) => wrap(paragraph, 0)).join('\n\n');
 }
 
-function paragraphsOf(details: string | undefined): string[] {
-  return details?.split(/\n+/).map((paragraph) => wrap(paragraph, 0)) ?? [];
-}
-
-/** Details, examples and topics for `addHelpText`. */
-export function helpText({ details, examples = [], topics = [] }: HelpText, program = ''): () => string {
-  return () => {
-    const shown = examples.map(
-      ({ comment, command }) => `${wrap(comment, 4, '  #')}\n${breakCommand(command, '  ')}`,
-    );
-    const named = formatItems(topics.map(({ name, summary }) => [name, summary]));
-    const parts = [
-      ...paragraphsOf(details),
-      ...(shown.length === 0 ? [] : [`${bold('Examples:')}\n${shown.join('\n\n')}`]),
-      ...(topics.length === 0 ? [] : [`${bold(`More, with ${program} help TOPIC:`)}\n${named}`]),
-    ];
-    return parts.map((part) => `\n${part}`).join('\n');
-  };
+/** The end of a page; each part begins with a line break. */
+function examplesAndTopics({ examples = [], topics = [] }: HelpText, program: string): string {
+  const shown = examples.map(
+    ({ comment, command }) => `${wrap(comment, 4, '  #')}\n${breakCommand(command, '  ')}`,
+  );
+  const named = formatItems(topics.map(({ name, summary }) => [name, summary]));
+  return [
+    ...(shown.length === 0 ? [] : [`\n${bold('Examples:')}\n${shown.join('\n\n')}`]),
+    ...(topics.length === 0 ? [] : [`\n${bold(`More, with ${program} help TOPIC:`)}\n${named}`]),
+  ].join('\n');
 }
 
 /** Makes `help NAME` print each topic. Call it after the program is configured. */
@@ -105,7 +97,7 @@ export function addTopics(program: Command, topics: readonly HelpTopic[]): void 
   for (const { name, summary, details, items, ...rest } of topics) {
     const page = program.command(name, { hidden: true }).action(() => page.help());
     const formatHelp = (): string =>
-      `${introduction(summary, details)}\n\n${formatItems(items())}\n${helpText(rest, program.name())()}`.trimEnd() +
+      `${introduction(summary, details)}\n\n${formatItems(items())}\n${examplesAndTopics(rest, program.name())}`.trimEnd() +
       '\n';
     page.configureHelp({ formatHelp });
   }

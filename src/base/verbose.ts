@@ -1,11 +1,6 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { ClientRequest, IncomingMessage } from 'node:http';
 
-/** Whether `--quiet` still shows a line of the log. */
-export function isWarning(line: string): boolean {
-  return /^\s*(warning|error)\b/i.test(line);
-}
-
 /** Logs each HTTP request of this process until it is disposed. Queries and headers are left out, since they have credentials. */
 export function traceRequests(log: (line: string) => void): Disposable {
   const trace = (message: unknown): void => {

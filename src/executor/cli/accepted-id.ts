@@ -1,5 +1,6 @@
 import type { Settings } from '../../api/settings.ts';
 import { asFailure } from '../../base/failure.ts';
+import { warning, words } from '../../base/words.ts';
 import { openRepository } from '../config/repository.ts';
 import { keyOf } from '../repository/find-by-id.ts';
 import type { CommandInput } from './command.ts';
@@ -7,22 +8,26 @@ import type { CommandInput } from './command.ts';
 /**
  * Replaces a short ID in `acceptedBackup` by its key. A key has its time, and so keeps its meaning after retention has deleted the
  * backup. An ID does not: one that is stored gets a warning, and accepts nothing once it cannot be resolved.
- * @throws {Failure} only for a flag, since a stored value must not stop backups
+ * @throws {Failure} only for a flag of a manual run, since a stored value must not stop backups
  */
 export async function withAcceptedKey(id: string, input: CommandInput): Promise<Settings> {
-  const { settings, flags, log, signal } = input;
-  const isStored = flags?.acceptedBackup === undefined;
+  const { settings, flags, options, log, signal } = input;
+  // The flags of a scheduled run stand in a unit or a crontab.
+  const isStored =
+    flags?.acceptedBackup === undefined || settings.kind === 'scheduled' || options.scheduled === true;
   try {
     await using repository = await openRepository(settings);
     const key = await keyOf(repository, id, signal);
     if (isStored)
       log(
-        `warning: the accepted ID ${id} loses its meaning when that backup is deleted. Replace it with ${key}`,
+        warning(
+          `the accepted ID ${id} loses its meaning when that backup is deleted. Replace it with ${key}`,
+        ),
       );
     return { ...settings, acceptedBackup: key };
   } catch (error) {
     if (!isStored || signal.aborted) throw error;
-    log(`warning: the accepted ID ${id} accepts nothing: ${asFailure(error).message}`);
+    log(warning(words`the accepted ID ${id} accepts nothing: ${asFailure(error).words}`));
     return Object.fromEntries(Object.entries(settings).filter(([name]) => name !== 'acceptedBackup'));
   }
 }

@@ -1,5 +1,6 @@
-import { asFailure, Failure } from '../../base/failure.ts';
+import { asFailure, type Failure } from '../../base/failure.ts';
 import { parseAsOf } from '../../base/parse-time.ts';
+import { joinWords, note, words } from '../../base/words.ts';
 import type { SourceSettings } from '../config/repository.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import type { Command, CommandInput, CommandOption, CommandResult } from './command.ts';
@@ -43,13 +44,13 @@ function withHint(failure: Failure, first: string | undefined): Failure {
   if (first === undefined) return failure;
   // The advice to check the location would mislead: the versions show that it is right.
   const isAboutLocation = failure.code === 'object-missing' && failure.cause === undefined;
-  const rest = isAboutLocation || failure.hint === undefined ? [] : [failure.hint];
-  return new Failure(failure.code, failure.message, { hint: [first, ...rest].join('\n'), cause: failure });
+  const rest = isAboutLocation || failure.hintWords === undefined ? [] : [failure.hintWords];
+  return failure.with({ hint: joinWords([first, ...rest], '\n'), cause: failure });
 }
 
-function withNote(result: CommandResult, note: string | undefined): CommandResult {
-  if (note === undefined) return result;
+function withNote(result: CommandResult, hint: string | undefined): CommandResult {
+  if (hint === undefined) return result;
   const { data, text } = result;
-  const notes = [...(Array.isArray(data.notes) ? (data.notes as unknown[]) : []), note];
-  return { ...result, data: { ...data, notes }, text: `${text}\nnote: ${note}` };
+  const notes = [...(Array.isArray(data.notes) ? (data.notes as unknown[]) : []), hint];
+  return { ...result, data: { ...data, notes }, text: words`${text}\n${note(hint)}` };
 }

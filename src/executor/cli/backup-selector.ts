@@ -1,6 +1,7 @@
 import type { SettingName } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseTime } from '../../base/parse-time.ts';
+import { warning } from '../../base/words.ts';
 import { isForeignKey } from '../../archive/foreign-key.ts';
 import { LATEST, type BackupSelector } from '../repository/select.ts';
 import type { CommandInput, CommandOption } from './command.ts';
@@ -8,7 +9,7 @@ import type { CommandInput, CommandOption } from './command.ts';
 /** The argument of commands that take one backup. */
 export const BACKUP_ARGUMENT = {
   name: 'backup',
-  description: `key or ID of a backup, path of a snapshot file, or ${LATEST}`,
+  description: `ID or name of a backup, path of a snapshot file, or ${LATEST}`,
   default: LATEST,
 } as const;
 
@@ -21,7 +22,7 @@ export const BEFORE: CommandOption = {
 /** The option of commands that can do without a manifest. */
 export const WITHOUT_MANIFEST: CommandOption = {
   flags: '--without-manifest',
-  description: 'with a key: accept a backup of ours whose manifest is missing or invalid',
+  description: 'with a named backup: accept a backup of ours whose manifest is missing or invalid',
 };
 
 /** Settings that decide whose backup {@link LATEST} is. */
@@ -31,7 +32,7 @@ export const LATEST_SETTINGS = ['origin', 'acceptedBackup'] as const satisfies S
 export function selectorOf({ argument, options, settings, now, log }: CommandInput): BackupSelector {
   const before = typeof options.before === 'string' ? parseTime(options.before, '--before') : undefined;
   if (before !== undefined && argument !== LATEST) {
-    throw new Failure('config', '--before works only with latest, but a key or file is given', {
+    throw new Failure('config', '--before works only with latest, but a backup or a file is named', {
       hint: 'Remove one of them.',
     });
   }
@@ -42,6 +43,6 @@ export function selectorOf({ argument, options, settings, now, log }: CommandInp
     before,
     now: now(),
     withoutManifest: options.withoutManifest === true || (argument !== LATEST && isForeignKey(argument)),
-    warn: (warning) => log(`warning: ${warning}`),
+    warn: (line) => log(warning(line)),
   };
 }

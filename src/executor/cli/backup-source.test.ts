@@ -5,6 +5,7 @@ import { dirname, join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
+import { reportOf } from './report.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { stateEntry } from '../../archive/testing/entries.ts';
 import { pack, snapshotFiles, sumsOf } from '../../archive/testing/generate.ts';
@@ -126,7 +127,7 @@ test('a file is compared with the manifest next to it', async () => {
   write('downloaded.snap.json', JSON.stringify({ ...backup(1), bytes: snapshot.length }));
   await expect(verify(path)).rejects.toMatchObject({ code: 'not-a-backup' });
   write('downloaded.snap.json', '{"of": "another tool"}');
-  expect((await verifyCommand.run(inputFor(path))).data).toMatchObject({
+  expect(reportOf('verify', await verifyCommand.run(inputFor(path)), undefined)).toMatchObject({
     verified: { sha256 },
     notes: [expect.stringContaining('ignoring the manifest')],
   });

@@ -3,13 +3,15 @@ import { isAbsolute, join } from 'node:path';
 import type { Settings } from '../../api/settings.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
+import { words } from '../../base/words.ts';
+import { withKey } from '../../archive/backup-names.ts';
 import type { BackupFacts } from '../../archive/facts.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { isShortId } from '../../archive/short-id.ts';
-import { openRepository } from '../config/repository.ts';
+import { hasStore, openRepository } from '../config/repository.ts';
 import { missingSetting } from '../config/settings.ts';
 import { readSnapshotFacts } from '../inspect/snapshot-facts.ts';
-import { withKey, type SandboxCandidate } from '../operations/open-backup.ts';
+import type { SandboxCandidate } from '../operations/open-backup.ts';
 import { keyOf } from '../repository/find-by-id.ts';
 import type { Repository } from '../repository/repository.ts';
 import { LATEST, selectBackup, type BackupSelector, type SelectedBackup } from '../repository/select.ts';
@@ -24,11 +26,6 @@ export interface BackupSource extends AsyncDisposable {
   readonly reader: SnapshotReader;
   /** Undefined for a file. */
   readonly repository: Repository | undefined;
-}
-
-/** Whether the settings name a store. */
-export function hasStore({ bucket, azureContainer }: Settings): boolean {
-  return bucket !== undefined || azureContainer !== undefined;
 }
 
 /**
@@ -68,9 +65,10 @@ function isPath(name: string, settings: Settings): boolean {
   if (/^\.\.?(\/|$)/.test(name)) return true;
   if (hasStore(settings)) return isAbsolute(name) && isFile(name);
   if (isAbsolute(name) || isFile(name)) return true;
-  const { message, hint } = missingSetting('bucket');
-  throw new Failure('config', `${message}, and there is no file ${name}`, {
-    hint: `Correct the path. If it is a key: ${hint}`,
+  const missing = missingSetting('bucket');
+  throw missing.with({
+    message: words`${missing.words}, and there is no file ${name}`,
+    hint: words`Correct the path. If it is a backup in a store: ${missing.hintWords ?? ''}`,
   });
 }
 

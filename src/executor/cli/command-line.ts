@@ -64,6 +64,8 @@ export function addCommand(
   const sub = program.command(name, { hidden: isHidden }).description(summary);
   explain(sub, { details, examples, topics: [...topics, EXIT_CODES] });
   if (argument !== undefined) sub.argument(`[${argument.name}]`, argument.description, argument.default);
+  const takesBackup = argument?.name === 'backup';
+  if (takesBackup) sub.option('--backup <backup>', 'the same as the argument, as kubectl openbao takes it');
   for (const own of ownOptions(command))
     sub.addOption(new Option(own.flags, own.description).hideHelp(own.isHidden === true));
   for (const setting of names) sub.addOption(optionFor(setting).helpGroup(headingOf(setting, topics)));
@@ -75,9 +77,17 @@ export function addCommand(
   sub.action(() => {
     const given: RunInput['options'] = sub.opts();
     // Only `compare` takes several.
-    const argument = [sub.processedArgs[0] ?? []].flat().join('\n');
-    return run({ argument, flags: flagsOf(names, given), options: given, misspeltRule });
+    const named = takesBackup ? backupOf(sub) : [sub.processedArgs[0] ?? []].flat().join('\n');
+    return run({ argument: named, flags: flagsOf(names, given), options: given, misspeltRule });
   });
+}
+
+/** The backup that the argument or `--backup` names. */
+function backupOf(command: Program): string {
+  const [argument] = command.args;
+  const { backup = String(command.processedArgs[0]) } = command.opts<{ backup?: string }>();
+  if (argument === undefined || argument === backup) return backup;
+  return command.error(`error: two backups are named: ${argument}, and --backup ${backup}\nName only one.`);
 }
 
 /**

@@ -4,7 +4,7 @@ import type { SettingName } from '../../api/settings.ts';
 import { TARGET_SETTINGS } from '../../api/target-settings.ts';
 import type { Failure } from '../../base/failure.ts';
 import type { Example } from '../../base/help.ts';
-import type { Words } from '../../base/words.ts';
+import type { Unworded, Words } from '../../base/words.ts';
 import type { GivenFlags, RunSettings } from '../config/settings.ts';
 
 /** A switch or value that belongs to one command alone. */
@@ -30,6 +30,8 @@ export interface CommandInput {
   /** Its own options by their names in camelCase. */
   readonly options: Readonly<Record<string, string | boolean | undefined>>;
   readonly env: NodeJS.ProcessEnv;
+  /** Whether the result goes to a terminal, where listings name backups by their IDs, and fit its width. */
+  readonly isTerminal?: boolean;
   readonly version: string;
   readonly now: () => Date;
   /** Shows a line to people during the work. */
@@ -44,7 +46,7 @@ export interface CommandInput {
 /** The result of a command. */
 export interface CommandResult {
   /** The report as data; what matters most comes first, since it may be cut to fit a termination message. */
-  readonly data: ReportedResult;
+  readonly data: Unworded<ReportedResult>;
   /** The same for people. */
   readonly text: Words;
   /** What `--quiet` prints instead; the default is `text`. */

@@ -4,10 +4,10 @@ import { SERVER_ENV } from '../../api/cluster/rehearsal.ts';
 import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
 import { shellWord } from '../../base/shell.ts';
 import { withoutPassword } from '../../base/urls.ts';
+import { hasStore } from '../config/repository.ts';
 import { manifestKey } from '../../archive/keys.ts';
 import { filesOf } from '../config/sandbox-seal.ts';
 import type { SandboxSettings } from '../operations/open-backup.ts';
-import { hasStore } from './backup-source.ts';
 import type { CommandInput } from './command.ts';
 
 type Input = Pick<CommandInput, 'settings' | 'env' | 'argument' | 'options' | 'version'>;

@@ -1,6 +1,10 @@
 import { expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
+import { shortId } from '../../archive/short-id.ts';
+import { backup } from '../testing/backups.ts';
 import { explainHold } from './explain-hold.ts';
+
+const explain = (...args: Parameters<typeof explainHold>): string => String(explainHold(...args));
 
 const held = {
   reason: 'EntriesLost',
@@ -22,21 +26,30 @@ test.each<[string, Settings, string]>([
   ],
   ['on the command line', {}, 'add --accepted-backup=new.snap, or set BACKUP_ACCEPTED, from now on'],
 ])('%s a hold explains how to accept it there', (_where, settings, how) => {
-  expect(explainHold(held, settings)).toContain(how);
+  expect(explain(held, settings)).toContain(how);
 });
 
 test('a hold names the good backup, and whether others are deleted', () => {
-  expect(explainHold(held, {})).toContain('no backup is deleted');
-  expect(explainHold(held, {}, false)).not.toContain('no backup is deleted');
-  expect(explainHold(held, {}, false)).toContain('recover it from good.snap');
+  expect(explain(held, {})).toContain('no backup is deleted');
+  expect(explain(held, {}, false)).not.toContain('no backup is deleted');
+  expect(explain(held, {}, false)).toContain('recover it from good.snap');
 });
 
 test('the key is one word in the command', () => {
-  expect(explainHold({ ...held, key: 'a b/$(x).snap' }, {})).toContain(`'--accepted-backup=a b/$(x).snap'`);
+  expect(explain({ ...held, key: 'a b/$(x).snap' }, {})).toContain(`'--accepted-backup=a b/$(x).snap'`);
 });
 
 test('a key that accepts something else is named', () => {
   const expected = 'accepted-backup is old.snap now, which does not cover this.';
-  expect(explainHold(held, { acceptedBackup: 'old.snap' })).toContain(expected);
-  expect(explainHold(held, {})).not.toContain('does not cover');
+  expect(explain(held, { acceptedBackup: 'old.snap' })).toContain(expected);
+  expect(explain(held, {})).not.toContain('does not cover');
+});
+
+test('a hold gives the command that shows the loss, with IDs and only the flags that compare takes', () => {
+  const [lastGood, key] = [backup(1).key, backup(0).key];
+  const text = explain({ ...held, key, lastGood }, {}, true, { bucket: 'b', maxCount: '2' });
+  expect(text).toContain(
+    `backup-executor compare ${shortId(lastGood)} ${shortId(key)} --bucket=b --seal-file=FILE`,
+  );
+  expect(text).toContain(`--accepted-backup=${key}`);
 });

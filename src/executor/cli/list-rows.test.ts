@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { judge } from '../../history/verdict.ts';
-import { backupTable } from '../../api/backup-rows.ts';
+import { backupListing } from '../../api/backup-rows.ts';
+import { shortId } from '../../archive/short-id.ts';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { listNotes, listRows } from './list-rows.ts';
@@ -11,7 +12,7 @@ async function list(store: MemoryStore, accepted?: string): Promise<string> {
   const catalogue = await repositoryIn(store).list(new AbortController().signal);
   const viewer = { now: NOW, accepted };
   const verdict = judge(catalogue, viewer);
-  return [backupTable(listRows(catalogue, viewer, verdict)), ...listNotes(catalogue, viewer, verdict)].join(
+  return [backupListing(listRows(catalogue, viewer, verdict)), ...listNotes(catalogue, viewer, verdict)].join(
     '\n',
   );
 }
@@ -39,7 +40,7 @@ test('latest is reported as refused if a restore has replaced its data, without 
   const record = { key: 'other', raftIndex: 1, clusterId: 'f'.repeat(12), addresses: [], proven: true };
   store.bucket.put(`${only.key}.replaced`, Buffer.from(JSON.stringify(record)), only.finished);
   expect(await list(store, only.key)).toContain(
-    `${only.key} may have data that was discarded: other has since been restored`,
+    `${shortId(only.key)} may have data that was discarded: other has since been restored`,
   );
   expect(await list(store)).not.toContain('--accepted-backup');
 });

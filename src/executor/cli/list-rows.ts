@@ -1,15 +1,17 @@
 import type { BackupRow } from '../../api/backup-rows.ts';
 import { byKey } from '../../base/paths.ts';
+import type { Words } from '../../base/words.ts';
+import { labelsOf } from '../../history/retention-reasons.ts';
+import { sentences } from '../../archive/backup-names.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
 import { shortId } from '../../archive/short-id.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue, Unusable } from '../repository/catalogue.ts';
 import { findMisdated, isFuture, misdatedMessage } from '../../history/latest.ts';
-import { unusablePredecessorNote } from '../repository/predecessor.ts';
+import { offerToAccept, unusablePredecessorNote } from '../repository/predecessor.ts';
 import { messagesBesidesPredecessors, type Verdict, type LatestQuery } from '../../history/verdict.ts';
 import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
-import { retentionMarks } from './retention-marks.ts';
 
 const MARKS: Readonly<Record<Unusable['reason'], string>> = {
   archived: 'archived',
@@ -54,6 +56,14 @@ export function listRows(
   }));
 }
 
+/** Why each backup is kept, or that the next run deletes it. */
+function retentionMarks(plan: RetentionPlan | undefined): ReadonlyMap<string, readonly string[]> {
+  return new Map<string, readonly string[]>([
+    ...(plan?.keep ?? []).map((kept) => [kept.key, [`kept: ${labelsOf(kept).join(' + ')}`]] as const),
+    ...(plan?.delete ?? []).map(({ key, because }) => [key, [`to be deleted: ${because}`]] as const),
+  ]);
+}
+
 function marker(
   catalogue: Catalogue,
   viewer: LatestQuery,
@@ -74,7 +84,7 @@ function marker(
 }
 
 /** What the marks of {@link listRows} mean in each case. */
-export function listNotes(catalogue: Catalogue, viewer: LatestQuery, verdict: Verdict): string[] {
+export function listNotes(catalogue: Catalogue, viewer: LatestQuery, verdict: Verdict): Words[] {
   const { backups, orphans, withoutObject, invalid } = catalogue;
   return [
     ...orphans.map(({ key }) => `${key} has no manifest yet; the next backup run verifies it and writes one`),
@@ -83,17 +93,18 @@ export function listNotes(catalogue: Catalogue, viewer: LatestQuery, verdict: Ve
     ),
     ...invalid,
     ...notesOnLatest(catalogue, viewer, verdict),
-    ...futureBackups(backups, viewer.now).map(({ failure }) => failure.message),
+    ...futureBackups(backups, viewer.now).map(({ failure }) => failure.words),
   ];
 }
 
-function notesOnLatest(catalogue: Catalogue, viewer: LatestQuery, verdict: Verdict): string[] {
+function notesOnLatest(catalogue: Catalogue, viewer: LatestQuery, verdict: Verdict): Words[] {
   const { latest, predecessors } = verdict;
   if (latest === undefined) return [];
   const misdated = findMisdated(catalogue.backups, latest);
-  const ofPredecessors =
-    `${predecessors.length} backup(s) are of an earlier cluster with this name, so latest is ambiguous. Restore one by its key, ` +
-    'or keep the new data: set --accepted-backup to the key of its latest backup';
+  const ofPredecessors = sentences(
+    `${predecessors.length} backup(s) are of an earlier cluster with this name, so latest is ambiguous. Restore one by its ID.`,
+    offerToAccept(verdict, 'their data'),
+  );
   return [
     misdated && misdatedMessage(latest, misdated),
     ...messagesBesidesPredecessors(verdict),

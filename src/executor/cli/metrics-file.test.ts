@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { ReportedResult } from '../../api/report.ts';
 import { Failure, type FailureCode } from '../../base/failure.ts';
-import { saveMetrics, type EndedRun } from './metrics-file.ts';
+import type { EndedRun } from './ended-run.ts';
+import { saveMetrics } from './metrics-file.ts';
 
 let folder = '';
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'metrics-'))));

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { parse } from 'node:path';
 import { Gauge, Registry } from 'prom-client';
 import { backupHealth } from '../../health/backup-health.ts';
@@ -8,35 +8,19 @@ import type { Inventory, ReportedResult } from '../../api/report.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { Failure, FAILURES } from '../../base/failure.ts';
 import { parseDuration } from '../../base/units.ts';
+import { flag, words } from '../../base/words.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { hasLimit } from '../../history/retention-limits.ts';
 import { policyOf } from '../config/retention.ts';
 import { LATEST } from '../repository/select.ts';
+import { choseOlder, type EndedRun } from './ended-run.ts';
 import { isToleratedDrop, lossMetrics } from './loss-metrics.ts';
-import { readSamples } from './metrics-samples.ts';
 
 const METRICS = { ...CLUSTER_METRICS, ...FILE_METRICS };
 type MetricName = keyof typeof METRICS;
 type Labels = Readonly<Record<string, string>>;
 /** The metrics of the cluster: one line for each metric, but for conditions by their type. */
 type Lines = Map<string, { readonly name: MetricName; readonly labels: Labels; readonly value: number }>;
-
-/** A run that has ended. */
-export interface EndedRun {
-  /** `check` finds out whether backups could be made; only `backup` makes one; `rehearse` restores one. */
-  readonly command: string;
-  readonly data: ReportedResult | undefined;
-  readonly failure: Failure | undefined;
-  readonly now: Date;
-  /** The file of `copy --to`. */
-  readonly to?: string | undefined;
-  /** The backup that the command line names. */
-  readonly argument?: string | undefined;
-  /** The text of `--before`. */
-  readonly before?: string | undefined;
-  /** A dry run has copied nothing, so it must not end an alert. */
-  readonly dryRun?: boolean;
-}
 
 /** Milliseconds after its due time from which a run counts as late. */
 const GRACE = 60 * 60_000;
@@ -152,13 +136,6 @@ function isOfOlderBackup(run: EndedRun, made: string, lines: Lines): boolean {
   return secondsOf(made) < lastBackupStart(lines) - 1 || (hasFailedRehearsal(lines) && choseOlder(run));
 }
 
-/** Whether the command line passes over a newer backup. On a machine that only rehearses, the file has no last backup to show that. */
-function choseOlder({ argument = LATEST, before, data = {} }: EndedRun): boolean {
-  if (argument === LATEST && before === undefined) return false;
-  const { inventory, rehearsal } = data;
-  return inventory !== undefined && (inventory.unusable ?? inventory.newest) !== rehearsal?.key;
-}
-
 function failureReason(rehearsal: ReportedResult['rehearsal']): string {
   if (rehearsal?.older !== undefined) return 'OlderBackupDamaged';
   return rehearsal?.damaged === undefined ? 'RehearsalFailed' : 'BackupDamaged';
@@ -263,7 +240,7 @@ function readLines(path: string, cluster: Labels, mayReplace: boolean): Lines {
       if (!mayReplace && name === 'openbao_backup_last_run_timestamp_seconds')
         throw new Failure(
           'config',
-          `it is about ${namespace}/${of}: give each cluster its own --metrics-file`,
+          words`it is about ${namespace}/${of}: give each cluster its own ${flag('metrics-file')}`,
         );
     } else if (name in METRICS) lines.set(idOf(name, labels), { name: name as MetricName, labels, value });
   }
@@ -284,4 +261,23 @@ function textOf(lines: Lines, cluster: Labels): Promise<string> {
     for (const { labels: more, value } of samples) gauge.set({ ...cluster, ...more }, value);
   }
   return registry.metrics();
+}
+
+/** One line of a metrics file. */
+interface Sample {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly value: number;
+}
+
+/** The samples in a metrics file; none if it does not exist. */
+function readSamples(path: string): Sample[] {
+  const text = existsSync(path) ? readFileSync(path, 'utf8') : '';
+  return Array.from(text.matchAll(/^(\w+)\{(.*)\} (\S+)$/gm), ([, name = '', given = '', value = '']) => ({
+    name,
+    labels: Object.fromEntries(
+      Array.from(given.matchAll(/(\w+)="([^"]*)"/g), ([, label = '', content = '']) => [label, content]),
+    ),
+    value: Number(value),
+  }));
 }

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
+import { field, warning, words } from '../../base/words.ts';
 import { shortId } from '../../archive/short-id.ts';
 import type { GivenFlags } from '../config/settings.ts';
 import { backup, LOCATION } from '../testing/backups.ts';
@@ -17,9 +18,13 @@ const chatty: Command = {
   settings: [],
   run: ({ log, debug }) => {
     log('working');
-    log('warning: careful');
+    log(warning('careful'));
     debug?.('a detail');
-    return Promise.resolve({ data: {}, text: 'set target.region', brief: '' });
+    return Promise.resolve({
+      data: {},
+      text: words`set ${field('target.region')} to "target.region"`,
+      brief: '',
+    });
   },
 };
 
@@ -55,12 +60,13 @@ test('--verbose adds details, and where each setting comes from, without passwor
   expect(stderr).toContain('debug: a detail\n');
 });
 
-test('messages name flags, but fields in a Job, and the values of secrets are never reworded', async () => {
-  const failing = { run: () => Promise.reject(new Failure('config', 'target.bucket is wrong')) };
+test('messages name flags, but fields in a Job, and values are never reworded', async () => {
+  const failing = {
+    run: () => Promise.reject(new Failure('config', words`${field('target.bucket')} is wrong`)),
+  };
   expect(await run(failing)).toMatchObject({ code: 2, stderr: 'error (config): --bucket is wrong\n' });
   expect((await run(failing, {}, { BACKUP_JOB_NAME: 'job' })).stderr).toContain('target.bucket is wrong');
-  expect((await run({})).stdout).toBe('set --region\n');
-  expect((await run({ name: 'recover' })).stdout).toBe('set target.region\n');
+  expect((await run({})).stdout).toBe('set --region to "target.region"\n');
 });
 
 describe('an ID as the accepted backup', () => {
@@ -83,6 +89,16 @@ describe('an ID as the accepted backup', () => {
     expect(await accept({}, { BACKUP_ACCEPTED: id })).toMatchObject({
       stdout: `${key}\n`,
       stderr: expect.stringContaining(`Replace it with ${key}`),
+    });
+  });
+
+  test('counts as stored in the flags of a scheduled run, whose backups it must not stop', async () => {
+    expect(await accept({ acceptedBackup: id, kind: 'scheduled' })).toMatchObject({
+      stderr: expect.stringContaining(`Replace it with ${key}`),
+    });
+    expect(await accept({ acceptedBackup: 'bbbbbbbb', kind: 'scheduled' })).toMatchObject({
+      code: 0,
+      stdout: 'nothing\n',
     });
   });
 

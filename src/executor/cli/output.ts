@@ -1,38 +1,45 @@
 import type { ExecutorReport } from '../../api/report.ts';
 import type { Settings } from '../../api/settings.ts';
-import { highlight } from '../../base/colour.ts';
-import { Failure, labelOf, Notice } from '../../base/failure.ts';
-import { causesOf, isWarning } from '../../base/verbose.ts';
-import { KUBERNETES, render, type Words } from '../../base/words.ts';
+import { styleFor } from '../../base/colour.ts';
+import { labelOf, type Failure } from '../../base/failure.ts';
+import { fitParagraph } from '../../base/layout.ts';
+import { causesOf } from '../../base/verbose.ts';
+import { isAlarming, joinWords, render, toned, words, type Reader, type Words } from '../../base/words.ts';
 import type { CommandResult } from './command.ts';
-import { withFlagWording } from './flag-wording.ts';
 import { Progress } from './progress.ts';
 
-/** Commands that print names and values of secrets, which must stay as they are. */
-const PRINTS_DATA: ReadonlySet<string> = new Set(['recover', 'compare']);
+/** How a run prints. */
+export interface OutputOptions {
+  readonly settings: Settings;
+  readonly reader: Reader;
+  /** Whether the command may ask a question, whose facts `--quiet` must not hide. */
+  readonly mayAsk: boolean;
+}
 
-/** What a run prints, as `--output`, `--quiet` and `--verbose` set it. */
+/** What a run prints, as `--output`, `--quiet` and `--verbose` set it. All its texts are worded here. */
 export class Output {
   readonly #stdout: NodeJS.WriteStream;
+  readonly #stderr: NodeJS.WriteStream;
   readonly #progress: Progress;
   readonly #settings: Settings;
+  readonly #reader: Reader;
   readonly #isQuiet: boolean;
 
-  /** @param mayAsk whether the command may ask a question, whose facts `--quiet` must not hide */
   constructor(
     { stdout, stderr }: Pick<NodeJS.Process, 'stdout' | 'stderr'>,
-    settings: Settings,
-    mayAsk = false,
+    { settings, reader, mayAsk }: OutputOptions,
   ) {
     this.#stdout = stdout;
+    this.#stderr = stderr;
     this.#progress = new Progress(stderr);
     this.#settings = settings;
+    this.#reader = reader;
     this.#isQuiet = settings.quiet === true && settings.verbose !== true && !mayAsk;
   }
 
   /** Shows a line; with `--quiet` only a warning. */
   readonly log = (line: Words): void => {
-    if (!this.#isQuiet || isWarning(String(line))) this.#progress.line(this.#reword(line));
+    if (!this.#isQuiet || isAlarming(line)) this.#progress.line(this.#wordFor(this.#stderr, line));
   };
 
   /** Shows a line only with `--verbose`. */
@@ -45,38 +52,34 @@ export class Output {
     if (!this.#isQuiet) this.#progress.bytes(bytes, total);
   };
 
-  /** The failure in the words that fit this run. */
-  reworded(failure: Failure): Failure {
-    const { code, words: message, hintWords: hint, cause } = failure;
-    const Kind = failure instanceof Notice ? Notice : Failure;
-    return new Kind(code, this.#reword(message), { cause, ...(hint && { hint: this.#reword(hint) }) });
-  }
-
   /** Prints the result on stdout, and the failure on stderr. */
   finish(report: ExecutorReport, result: CommandResult | undefined, failure: Failure | undefined): void {
     this.#progress.end();
     if (this.#settings.output === 'json') this.#stdout.write(`${JSON.stringify(report, undefined, 2)}\n`);
-    else if (result !== undefined && (report.ok || result.text !== ''))
-      this.#printText(report.command, result);
-    if (failure === undefined) return;
-    const { code, message, hint, cause } = failure;
-    const stack = code === 'internal' && cause instanceof Error ? cause.stack : undefined;
-    this.#progress.line(
-      [`${labelOf(failure)} (${code}): ${message}`, hint, stack].filter(Boolean).join('\n'),
-    );
+    else if (result !== undefined && (report.ok || result.text !== '')) this.#printText(result);
+    if (failure !== undefined) this.#printFailure(failure);
+  }
+
+  #printText({ text, brief = text }: CommandResult): void {
+    if (this.#isQuiet && brief === '') return;
+    this.#stdout.write(`${this.#wordFor(this.#stdout, this.#isQuiet ? brief : text)}\n`);
+  }
+
+  #printFailure(failure: Failure): void {
+    const { code, hintWords = '', cause } = failure;
+    const label = labelOf(failure);
+    const first = words`${toned(label === 'error' ? 'bad' : 'warning', `${label} (${code}):`)} ${failure.words}`;
+    const stack = code === 'internal' && cause instanceof Error ? (cause.stack ?? '') : '';
+    const lines = [first, hintWords, stack].filter((line) => line !== '');
+    this.#progress.line(this.#wordFor(this.#stderr, joinWords(lines, '\n')));
     for (const line of causesOf(failure)) this.debug(line);
   }
 
-  #printText(command: string, { text, brief = text }: CommandResult): void {
-    if (this.#isQuiet && brief === '') return;
-    const chosen = this.#isQuiet ? brief : text;
-    const shown = PRINTS_DATA.has(command) ? String(chosen) : highlight(this.#reword(chosen), this.#stdout);
-    this.#stdout.write(`${shown}\n`);
-  }
-
-  /** Only the Jobs of the operator have a name. */
-  #reword(text: Words): string {
-    if (this.#settings.jobName !== undefined) return String(text);
-    return withFlagWording(render(text, { ...KUBERNETES, place: 'machine' }));
+  #wordFor(stream: NodeJS.WriteStream, text: Words): string {
+    return render(text, {
+      ...this.#reader,
+      style: styleFor(stream),
+      fit: stream.isTTY ? fitParagraph : undefined,
+    });
   }
 }

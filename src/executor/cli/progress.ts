@@ -1,4 +1,3 @@
-import { highlight } from '../../base/colour.ts';
 import { formatBytes, formatDuration } from '../../base/units.ts';
 
 /** Redraw interval in milliseconds. */
@@ -39,7 +38,7 @@ export class Progress {
   /** Shows a whole line. */
   line(text: string): void {
     this.end();
-    this.#out.write(`${highlight(text, this.#out)}\n`);
+    this.#out.write(`${text}\n`);
   }
 
   /** Clears the progress line. */

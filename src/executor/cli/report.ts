@@ -1,5 +1,6 @@
-import type { ExecutorReport } from '../../api/report.ts';
+import type { ExecutorReport, ReportedResult } from '../../api/report.ts';
 import type { Failure } from '../../base/failure.ts';
+import { KUBERNETES, renderAll } from '../../base/words.ts';
 import type { CommandResult } from './command.ts';
 
 /**
@@ -11,28 +12,21 @@ export const MAX_REPORT = 2_048;
 /** The limit if long keys alone exceed {@link MAX_REPORT}. This still fits a pod with five containers. */
 const MAX_REPORT_WITH_LONG_KEYS = 2_400;
 
-/** Builds the report of a run. */
+/** The report of a run, for `--output json`, the report file and notifications. */
 export function reportOf(
   command: string,
   result: CommandResult | undefined,
   failure: Failure | undefined,
+  reader = KUBERNETES,
 ): ExecutorReport {
-  return {
-    version: 1,
-    command,
-    ok: failure === undefined,
-    ...(failure === undefined
-      ? {}
-      : {
-          failure: {
-            code: failure.code,
-            exitCode: failure.exitCode,
-            message: failure.message,
-            ...(failure.hint === undefined ? {} : { hint: failure.hint }),
-          },
-        }),
-    ...result?.data,
+  const failed = failure && {
+    code: failure.code,
+    exitCode: failure.exitCode,
+    message: failure.words,
+    ...(failure.hintWords !== undefined && { hint: failure.hintWords }),
   };
+  const data = renderAll<ReportedResult>({ ...(failed && { failure: failed }), ...result?.data }, reader);
+  return { version: 1, command, ok: failure === undefined, ...data };
 }
 
 /** Fields that the operator reads, the most important first. All others are for people, and are in the log too. */

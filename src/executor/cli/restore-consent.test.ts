@@ -19,7 +19,7 @@ async function stepsOf(typed: string[] | undefined, backupFails?: FailureCode): 
       return backupFails ? Promise.reject(new Failure(backupFails, 'no')) : Promise.resolve('key');
     },
     log: (line) => {
-      if (line.includes('cannot be undone')) steps.push('warn');
+      if (String(line).includes('cannot be undone')) steps.push('warn');
     },
     signal: new AbortController().signal,
   }).catch((error: unknown) => asFailure(error).code);

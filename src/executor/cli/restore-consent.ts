@@ -1,5 +1,8 @@
-import { asFailure, Failure, sentence, type FailureCode } from '../../base/failure.ts';
+import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
 import type { Question } from '../../base/prompt.ts';
+import { warning, words, type Words } from '../../base/words.ts';
+import { describeFailure } from '../config/reader.ts';
+import { sentences } from '../../archive/backup-names.ts';
 
 /** What happens on a terminal between showing a restore and sending it. */
 export interface ConsentInput {
@@ -7,7 +10,7 @@ export interface ConsentInput {
   readonly ask: ((question: Question) => Promise<void>) | undefined;
   /** Backs up the current data and resolves to its key. Absent with `--skip-backup`. */
   readonly backUp: (() => Promise<string>) | undefined;
-  readonly log: (line: string) => void;
+  readonly log: (line: Words) => void;
   readonly signal: AbortSignal;
 }
 
@@ -34,12 +37,12 @@ export async function obtainConsent({ ask, backUp, log, signal }: ConsentInput):
     const failure = asFailure(error);
     const what = 'the current data could not be backed up';
     if (ask === undefined && !NOT_ALLOWED.has(failure.code)) {
-      throw new Failure(failure.code, `${what}, so ${otherwise}: ${failure.message}`, {
-        hint: `${failure.hint ?? ''} To restore without that backup, add --skip-backup.`.trim(),
+      throw new Failure(failure.code, words`${what}, so ${otherwise}: ${failure.words}`, {
+        hint: sentences(failure.hintWords, 'To restore without that backup, add --skip-backup.'),
         cause: failure,
       });
     }
-    log(`warning: ${what}, so this restore cannot be undone: ${sentence(failure)}`);
+    log(warning(words`${what}, so this restore cannot be undone: ${describeFailure(failure)}`));
     await ask?.({ prompt: 'Type "no undo" to restore anyway', expected: 'no undo', otherwise });
     return undefined;
   }

@@ -1,18 +1,19 @@
 import { writeFileSync } from 'node:fs';
 import { CRON_JOB_VARIABLE, NOTIFY_VARIABLES } from '../../api/notify.ts';
 import { requirePermit } from '../../api/permit.ts';
-import type { Settings } from '../../api/settings.ts';
+import type { SettingName, Settings } from '../../api/settings.ts';
 import { withoutSecrets } from '../../api/target.ts';
 import { NeedsUnsealKeys } from '../../api/unseal-keys.ts';
-import { asFailure, Failure, sentence } from '../../base/failure.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
 import { withoutToken } from '../../base/named-file.ts';
 import { withoutPassword } from '../../base/urls.ts';
 import { traceRequests } from '../../base/verbose.ts';
+import { warning, words, type Reader, type Words } from '../../base/words.ts';
 import { isShortId } from '../../archive/short-id.ts';
-import type { ConfiguredSetting } from '../config/config-file.ts';
-import { readSettings, type GivenFlags, type GivenSettings } from '../config/settings.ts';
+import { describeFailure, JOB_READER, machineReader } from '../config/reader.ts';
+import { readSettings, type GivenFlags, type GivenSettings, type GivenText } from '../config/settings.ts';
 import type { Command, CommandInput, CommandResult } from './command.ts';
-import type { EndedRun } from './metrics-file.ts';
+import { choseOlder, type EndedRun } from './ended-run.ts';
 import type { NotifiedRun } from './notify/message.ts';
 import { Output } from './output.ts';
 import { fitReport, reportOf } from './report.ts';
@@ -39,21 +40,21 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   stderr.on('error', ignoreClosedPipe);
   // Kept to the end: a signal during the notification must not change the exit code.
   using stop = stopOnSignal(input.process);
-  const sources: ConfiguredSetting[] = [];
-  const given = await readSettings(input.flags, env, (source) => sources.push(source));
+  const texts: [SettingName, GivenText][] = [];
+  const given = await readSettings(input.flags, env, (text, name) => texts.push([name, text]));
   const { settings } = given;
-  const output = new Output(input.process, settings, mayAsk(command, input));
-  for (const { name, text } of sources)
+  const reader = readerOf(settings, texts, input);
+  const output = new Output(input.process, { settings, reader, mayAsk: mayAsk(command, input) });
+  for (const [, { name, text }] of texts)
     output.debug(`${name} is ${withoutToken(withoutSecrets(withoutPassword(text)))}`);
-  for (const warning of warningsOf(command, given)) output.log(`warning: ${warning}`);
-  const { result, ...ended } = await attempt(command, input, { ...given, output, signal: stop.signal });
-  const failure = ended.failure && output.reworded(ended.failure);
-  const report = { ...reportOf(command.name, result, failure), ...needsOf(ended.failure) };
+  for (const line of warningsOf(command, given)) output.log(warning(line));
+  const { result, failure } = await attempt(command, input, { ...given, output, signal: stop.signal });
+  const report = { ...reportOf(command.name, result, failure, reader), ...needsOf(failure) };
   output.finish(report, result, failure);
   saveReport(settings.reportFile, fitReport(report), output);
   const run = {
     command: command.name,
-    data: result?.data,
+    data: result && report,
     failure,
     now: new Date(),
     to: input.options.to?.toString(),
@@ -62,8 +63,19 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
     dryRun: input.options.dryRun === true,
   };
   await writeMetrics(command.settings.includes('metricsFile') ? settings : {}, run, output);
-  await reportToUrls(command, input, { report, settings, output });
+  await reportToUrls(command, input, { run, report, settings, output });
   return failure?.exitCode ?? 0;
+}
+
+/** Only the Jobs of the operator have a name. */
+function readerOf(
+  { jobName, config }: Settings,
+  texts: readonly [SettingName, GivenText][],
+  { options }: RunInput,
+): Reader {
+  if (jobName !== undefined) return JOB_READER;
+  const sources = Object.fromEntries(texts.map(([name, { source }]) => [name, source]));
+  return machineReader({ sources, config, to: options.to?.toString() });
 }
 
 function needsOf(failure: Failure | undefined): { readonly unsealKeysNeeded?: number } {
@@ -73,8 +85,10 @@ function needsOf(failure: Failure | undefined): { readonly unsealKeysNeeded?: nu
 function warningsOf(
   { settings }: Command,
   { warnings = [], storeConflict }: GivenSettings,
-): readonly string[] {
-  return storeConflict && settings.includes('bucket') ? [...warnings, sentence(storeConflict)] : warnings;
+): readonly Words[] {
+  return storeConflict && settings.includes('bucket')
+    ? [...warnings, describeFailure(storeConflict)]
+    : warnings;
 }
 
 function mayAsk({ options = [], asks }: Command, input: RunInput): boolean {
@@ -90,7 +104,7 @@ function needsRules({ name, settings }: Command): boolean {
 /** Does the work of a command. It never throws. */
 async function attempt(
   command: Command,
-  { flags, argument, options, misspeltRule, version, process: { env } }: RunInput,
+  { flags, argument, options, misspeltRule, version, process: { env, stdout } }: RunInput,
   {
     settings,
     storeConflict,
@@ -110,6 +124,7 @@ async function attempt(
     flags,
     argument,
     options,
+    isTerminal: stdout.isTTY,
     version,
     now: () => new Date(),
     log,
@@ -138,7 +153,12 @@ async function withKeys(command: Command, input: CommandInput): Promise<Settings
 async function reportToUrls(
   command: Command,
   { options, process: { env } }: RunInput,
-  { report, settings, output }: Pick<NotifiedRun, 'report' | 'settings'> & { readonly output: Output },
+  {
+    run,
+    report,
+    settings,
+    output,
+  }: Pick<NotifiedRun, 'report' | 'settings'> & { readonly run: EndedRun; readonly output: Output },
 ): Promise<void> {
   const { notifies } = command;
   if (notifies === undefined || options.dryRun === true) return;
@@ -146,10 +166,17 @@ async function reportToUrls(
   const scheduled = command.settings.includes('kind')
     ? settings.kind === 'scheduled'
     : options.scheduled === true;
+  const isOfOlder = report.asOf !== undefined || choseOlder(run);
   const { notify } = await import('./notify/notify.ts');
-  const lines = await notify(notifies, { report, settings, env, scheduled, took: performance.now() });
-  // One by one, since --quiet shows only those that are warnings.
-  for (const line of lines?.split('\n') ?? []) output.log(line);
+  const lines = await notify(notifies, {
+    report,
+    settings,
+    env,
+    scheduled,
+    isOfOlder,
+    took: performance.now(),
+  });
+  for (const line of lines) output.log(line);
 }
 
 /** `head` and pagers close the pipe early (EPIPE), and a terminal can hang up (EIO). Neither changes the work or its exit code. */
@@ -162,7 +189,7 @@ function saveReport(path: string | undefined, text: string, { log }: Output): vo
   try {
     writeFileSync(path, text);
   } catch (error) {
-    log(`warning: the report could not be written to ${path}: ${asFailure(error).message}`);
+    log(warning(words`the report could not be written to ${path}: ${asFailure(error).words}`));
   }
 }
 
@@ -174,8 +201,7 @@ async function writeMetrics(settings: Settings, run: EndedRun, { log }: Output):
     const { saveMetrics } = await import('./metrics-file.ts');
     await saveMetrics(metricsFile, settings, run);
   } catch (error) {
-    const description = asFailure(error).message;
-    log(`warning: the metrics could not be written to ${metricsFile}: ${description}`);
+    log(warning(words`the metrics could not be written to ${metricsFile}: ${asFailure(error).words}`));
   }
 }
 

@@ -1,5 +1,6 @@
 import process from 'node:process';
 import { unsealKeySource, type UnsealKeySource } from '../../api/unseal-keys.ts';
+import { warning } from '../../base/words.ts';
 import type { BackupFacts } from '../../archive/facts.ts';
 import { sandboxSettings } from '../config/sandbox.ts';
 import { ambiguousFiles, replacedOptions } from '../config/sandbox-seal.ts';
@@ -25,7 +26,7 @@ export function sandboxSettingsFor(input: CommandInput): SettingsFor {
     if (settings.jobName !== undefined) return { ...sandbox, ...keys };
     if (seal !== undefined && settings.sealFile !== undefined) {
       const warnings = [...ambiguousFiles(seal, settings.sealFile), ...replacedOptions(seal, sandbox.env)];
-      for (const line of warnings) input.log(`warning: ${line}`);
+      for (const line of warnings) input.log(warning(line));
     }
     return { ...sandbox, ...keys, containerCommand: () => containerCommand(input, sandbox, process) };
   };

@@ -1,4 +1,6 @@
 import { Failure } from '../../base/failure.ts';
+import { words } from '../../base/words.ts';
+import { sentences } from '../../archive/backup-names.ts';
 import { isProbeKey } from '../../archive/keys.ts';
 import { openRepository } from '../config/repository.ts';
 import type { Repository } from '../repository/repository.ts';
@@ -19,8 +21,8 @@ export async function reportingUnused(
     await using repository = await openRepository(input.settings);
     const unused = await isUnused(repository.live, input.signal).catch((cause: unknown) => {
       if (!(cause instanceof Failure)) throw cause;
-      const hint = `${error.hint ?? ''} Whether backups were deleted is unknown: ${cause.message}`.trim();
-      throw new Failure(error.code, error.message, { hint });
+      const unknown = words`Whether backups were deleted is unknown: ${cause.words}`;
+      throw error.with({ hint: sentences(error.hintWords, unknown) });
     });
     if (!unused) throw error;
     return { data: { unused }, text: '', failure: error };

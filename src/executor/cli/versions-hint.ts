@@ -7,7 +7,7 @@ import { openRepository, type SourceSettings } from '../config/repository.ts';
 import { lastIntact, type Fate } from '../repository/lost-backups.ts';
 import { LATEST } from '../repository/select.ts';
 import type { Command, CommandInput } from './command.ts';
-import { flagWords } from './flag-words.ts';
+import { flagWords } from './command-words.ts';
 
 type Input = CommandInput & { readonly settings: SourceSettings };
 

@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
+import { KUBERNETES, renderAll } from '../../base/words.ts';
+import { shortId } from '../../archive/short-id.ts';
 import { clusterPrefix, manifestKey } from '../../archive/keys.ts';
 import { pack, snapshotFiles, sumsOf, type PlainFile } from '../../archive/testing/generate.ts';
 import type { Command, CommandInput, CommandResult } from './command.ts';
@@ -30,11 +32,11 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(bucket, { recursive: true }));
 
-function run(
+async function run(
   command: Command,
   { pathPrefix = 'main', ...given }: Partial<CommandInput> & Pick<Settings, 'pathPrefix'> = {},
 ): Promise<CommandResult> {
-  return command.run({
+  const result = await command.run({
     settings: { ...LOCATION, provider: 'file', bucket, pathPrefix },
     argument: 'latest',
     options: {},
@@ -46,6 +48,7 @@ function run(
     signal: new AbortController().signal,
     ...given,
   });
+  return renderAll<CommandResult>(result, KUBERNETES);
 }
 
 test.each(['offsite/main', ''])(
@@ -87,7 +90,7 @@ test('the error for a backup with damaged content names it, and the next older o
   await expect(run(verifyCommand)).rejects.toMatchObject({
     code: 'snapshot-unproven',
     message: expect.stringContaining(newest.key),
-    hint: expect.stringContaining(`The next older backup is main/${old.key}`),
+    hint: expect.stringContaining(`The next older backup is ${shortId(old.key)}`),
   });
 });
 
@@ -155,5 +158,5 @@ test('an older backup that is offered for a damaged one comes with a warning if 
   await expect(run(verifyCommand, { log: (line) => void lines.push(String(line)) })).rejects.toThrow(
     newest.key,
   );
-  expect(lines.join('\n')).toContain(`main/${old.key} may have data that was discarded`);
+  expect(lines.join('\n')).toContain(`${shortId(old.key)} may have data that was discarded`);
 });

@@ -1,4 +1,6 @@
-import { asFailure, Failure } from '../../base/failure.ts';
+import { asFailure } from '../../base/failure.ts';
+import type { Words } from '../../base/words.ts';
+import { withKey } from '../../archive/backup-names.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
 import { latestBackup } from '../../history/latest.ts';
@@ -7,6 +9,7 @@ import type { Repository } from '../repository/repository.ts';
 import { notesOnOffered, olderHint, type BackupSelector, type SelectedBackup } from '../repository/select.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 import { openSource, selectFrom, type BackupSource } from './backup-source.ts';
+import { nameIn } from './command-words.ts';
 import type { CommandInput, CommandResult } from './command.ts';
 
 /**
@@ -20,8 +23,8 @@ export async function withBackup(
 ): Promise<CommandResult> {
   await using source = await openSource(input);
   const { selector, repository } = source;
-  const notes: string[] = [];
-  const warn = (warning: string): void => {
+  const notes: Words[] = [];
+  const warn = (warning: Words): void => {
     notes.push(warning);
     selector.warn?.(warning);
   };
@@ -36,9 +39,11 @@ export async function withBackup(
       isDamage(error) && repository !== undefined ? await findOlder(repository, key, input) : undefined;
     if (older === undefined) throw error;
     older.warnings.forEach(warn);
-    const { code, message, hint } = asFailure(error);
-    const withKey = message.includes(key) ? message : `${key}: ${message}`;
-    throw new Failure(code, withKey, { hint: olderHint(older.manifest, hint), cause: error });
+    const failure = withKey(key, asFailure(error));
+    throw failure.with({
+      hint: olderHint(older.manifest, failure.hintWords, nameIn(input.settings, older.manifest.key)),
+      cause: error,
+    });
   }
 }
 
@@ -47,7 +52,7 @@ async function findOlder(
   repository: Repository,
   key: string,
   { now, signal }: CommandInput,
-): Promise<{ readonly manifest: BackupManifest; readonly warnings: string[] } | undefined> {
+): Promise<{ readonly manifest: BackupManifest; readonly warnings: Words[] } | undefined> {
   const parts = parseObjectKey(key);
   if (parts === undefined) return undefined;
   const catalogue = await repository

@@ -1,5 +1,6 @@
 import type { Settings } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
+import { flag, words, type Words } from '../../base/words.ts';
 import { BACKUP_KINDS, type BackupKind } from '../../archive/keys.ts';
 
 /**
@@ -7,12 +8,12 @@ import { BACKUP_KINDS, type BackupKind } from '../../archive/keys.ts';
  * so this is only a label.
  * @param name of the setting, for the error
  */
-export function kindOf(settings: Settings, name = '--kind'): BackupKind {
+export function kindOf(settings: Settings, name: Words = flag('kind')): BackupKind {
   const { kind, cluster = '', jobName = '' } = settings;
   const made = jobName.startsWith(`${cluster}-backup-`) ? jobName.slice(`${cluster}-backup-`.length) : '';
   if (kind === undefined) return /^\d{8,}$/.test(made) ? 'scheduled' : 'manual';
   const known = BACKUP_KINDS.find((each) => each === kind);
   if (known === undefined)
-    throw new Failure('config', `${name}: "${kind}" is none of ${BACKUP_KINDS.join(', ')}`);
+    throw new Failure('config', words`${name}: "${kind}" is none of ${BACKUP_KINDS.join(', ')}`);
   return known;
 }

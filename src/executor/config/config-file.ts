@@ -24,16 +24,21 @@ const BY_KEY = new Map(
 
 /**
  * The settings in a configuration file, which is YAML or JSON. A key without a value counts as not set.
+ * @param option the flag or variable that names the file
  * @param onInvalidRule receives the error of a retention rule, which hides none of the other settings
  * @throws {Failure} `config`, naming the file, the key and the fix
  */
-export function readConfigFile(path: string, onInvalidRule: (failure: Failure) => void): ConfiguredSettings {
+export function readConfigFile(
+  path: string,
+  option: string,
+  onInvalidRule: (failure: Failure) => void,
+): ConfiguredSettings {
   const settings: ConfiguredSettings = {};
-  for (const { key, value } of readMap(path).items) {
+  for (const { key, value } of readMap(path, option).items) {
     const given = String(key);
     try {
       const known = BY_KEY.get(given);
-      if (known === undefined) throw unknownKey(path, given);
+      if (known === undefined) throw unknownKey(`${option}: ${path}`, given);
       const name = `${path}: ${given}`;
       const text = textOf(value, known.setting, name);
       if (text !== undefined) settings[known.name] = { text, name };
@@ -45,20 +50,20 @@ export function readConfigFile(path: string, onInvalidRule: (failure: Failure) =
   return settings;
 }
 
-function readMap(path: string): YAMLMap.Parsed {
-  const text = plainSpaces(readDocument(path, '--config'));
-  requireShallowYaml(text, `--config: ${path}`);
+function readMap(path: string, option: string): YAMLMap.Parsed {
+  const text = plainSpaces(readDocument(path, option));
+  requireShallowYaml(text, `${option}: ${path}`);
   const document = parseDocument(text);
   const [error] = document.errors;
   if (error !== undefined) {
     const [description = ''] = error.message.split(/:?\n/);
-    throw new Failure('config', `--config: ${path} is not valid YAML: ${description}`, {
+    throw new Failure('config', `${option}: ${path} is not valid YAML: ${description}`, {
       hint: 'Write one setting a line, such as "bucket: openbao-backups", and put a text with ": " or " #" in quotes.',
     });
   }
   const { contents } = document;
   if (!isMap(contents)) {
-    throw new Failure('config', `--config: ${path} has no settings`, {
+    throw new Failure('config', `${option}: ${path} has no settings`, {
       hint: 'Write one setting a line, such as "bucket: openbao-backups".',
     });
   }
@@ -71,22 +76,19 @@ function plainSpaces(text: string): string {
 }
 
 /** The text that the flag would be given. */
-function textOf(
-  node: Node | null,
-  { parse, value, adds }: Setting<unknown>,
-  name: string,
-): string | undefined {
+function textOf(node: Node | null, setting: Setting<unknown>, name: string): string | undefined {
+  const { parse, adds } = setting;
   if (node === null) return undefined;
   if (isScalar(node)) return scalarText(node);
   if (isSeq(node) && (adds || parse === list)) return listText(node, adds);
   if (isMap(node) && parse === pairs) return formatPairs(node.toJSON() as Record<string, string>);
-  throw notSingle(node, name, value);
+  throw notSingle(node, name, setting);
 }
 
-function notSingle(node: Node, name: string, value: string | undefined): Failure {
+function notSingle(node: Node, name: string, { flag, value }: Setting<unknown>): Failure {
   const what = isMap(node) ? 'has keys of its own' : 'is a list';
   return new Failure('config', `${name}: ${what}, but takes a single value${value ? ` (${value})` : ''}`, {
-    hint: `Write it like "${name.split(': ').at(-1) ?? ''}: …", on one line.`,
+    hint: `Write it like "${flag}: …", on one line.`,
   });
 }
 
@@ -102,7 +104,7 @@ function scalarText({ value, source }: Scalar): string | undefined {
   return typeof value === 'boolean' ? String(value) : source;
 }
 
-function unknownKey(path: string, key: string): Failure {
+function unknownKey(file: string, key: string): Failure {
   const nearest = nearestTo(key);
   const isSecret = /token|secret|password|access.?key|role.?id|(success|failure).?url/i.test(key);
   const hint = isSecret
@@ -110,5 +112,5 @@ function unknownKey(path: string, key: string): Failure {
     : nearest === undefined
       ? 'Keys are the flags without their dashes: backup-executor --help leads to them.'
       : `Write ${nearest}.`;
-  return new Failure('config', `--config: ${path} has the unknown key "${key}"`, { hint });
+  return new Failure('config', `${file} has the unknown key "${key}"`, { hint });
 }

@@ -3,7 +3,8 @@ import type { Settings } from '../../api/settings.ts';
 import { isSameLocation, isSameService, sameLocation } from '../../api/target-location.ts';
 import { COPY_PART_SIZE, type Target } from '../../api/target.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { locationOf, targetOf } from './repository.ts';
+import { ofDestination, words } from '../../base/words.ts';
+import { hasStore, locationOf, targetOf } from './repository.ts';
 import { readSecretFolder } from './secret-folder.ts';
 import { readSettings } from './settings.ts';
 
@@ -31,43 +32,58 @@ export async function destinationOf(
   env: NodeJS.ProcessEnv,
 ): Promise<Settings> {
   const { namespace, cluster } = locationOf(source);
+  // The source's faults come first.
+  targetOf(source);
+  const { settings: own, failure } = await readSettings({ config: file }, {}, undefined, '--to');
+  if (failure !== undefined) throw failure;
+  const { origin, address, acceptedBackup, listingWait } = source;
+  const defaults = {
+    namespace,
+    cluster,
+    origin,
+    address,
+    acceptedBackup,
+    listingWait,
+    partSize: COPY_PART_SIZE,
+  };
+  const settings = { ...defaults, ...own } as Settings;
+  const refusal = (problem: Failure): Failure =>
+    problem.with({ message: words`--to: ${file}: ${problem.words}` });
+  if (settings.namespace !== namespace || settings.cluster !== cluster)
+    throw refusal(otherCluster(`${namespace}/${cluster}`));
+  if (!hasStore(settings))
+    throw refusal(new Failure('config', 'bucket is missing', { hint: `Write bucket into ${file}.` }));
+  const problem = problemOf(source, settings, env);
+  if (problem !== undefined) throw refusal(problem);
+  return settings;
+}
+
+/** Why a destination would get the location, the endpoint or the identity of its source. */
+function problemOf(source: Settings, destination: Settings, env: NodeJS.ProcessEnv): Failure | undefined {
   const from = targetOf(source);
   const isSourceAmbient = !hasLogin(from, source);
   try {
-    const { settings: own, failure } = await readSettings({ config: file }, {});
-    if (failure !== undefined) throw failure;
-    const { origin, address, acceptedBackup, listingWait } = source;
-    const settings = {
-      namespace,
-      cluster,
-      origin,
-      address,
-      acceptedBackup,
-      listingWait,
-      partSize: COPY_PART_SIZE,
-      ...own,
-    } as Settings;
-    if (settings.namespace !== namespace || settings.cluster !== cluster) {
-      throw new Failure('config', `names another cluster than ${namespace}/${cluster}`, {
-        hint: 'A copy keeps the namespace and the name of its cluster. To separate it from others, set path-prefix.',
-      });
-    }
-    const to = targetOf(settings);
-    if (isSameLocation(from, to)) throw sameLocation();
-    requireOwnEndpoint(to, env);
-    if (isSourceAmbient && !hasLogin(to, settings)) requireSharedIdentity(from, to, env);
-    return settings;
+    const to = targetOf(destination);
+    if (isSameLocation(from, to)) return inDestination(sameLocation());
+    return (
+      sharedEndpoint(to, env) ??
+      (isSourceAmbient && !hasLogin(to, destination) ? sharedIdentity(from, to, env) : undefined)
+    );
   } catch (error) {
-    throw inFile(file, asFailure(error));
+    throw inDestination(asFailure(error));
   }
 }
 
-/** A hint to set a flag or a variable would change the source. */
-function inFile(file: string, { code, message, hint }: Failure): Failure {
-  const text = message.replace(/^--config: /, '');
-  return new Failure(code, `--to: ${text.includes(file) ? '' : `${file}: `}${text}`, {
-    hint: hint?.replace(/^Set --([a-z-]+) or [A-Z].*/, (_all, flag: string) => `Write ${flag} into ${file}.`),
+function otherCluster(own: string): Failure {
+  return new Failure('config', `names another cluster than ${own}`, {
+    hint: 'A copy keeps the namespace and the name of its cluster. To separate it from others, set path-prefix.',
   });
+}
+
+/** The failure with its settings named as in the file of `--to`. A hint to set a flag or a variable would change the source. */
+export function inDestination(failure: Failure): Failure {
+  const { words: message, hintWords: hint } = failure;
+  return failure.with({ message: ofDestination(message), hint: hint && ofDestination(hint) });
 }
 
 function hasLogin({ provider, roleArn }: Target, { credentialsDir }: Settings): boolean {
@@ -76,21 +92,21 @@ function hasLogin({ provider, roleArn }: Target, { credentialsDir }: Settings): 
   return loginKeysIn(provider, Object.keys(readSecretFolder(credentialsDir))).length > 0;
 }
 
-function requireOwnEndpoint({ provider, endpoint }: Target, env: NodeJS.ProcessEnv): void {
+function sharedEndpoint({ provider, endpoint }: Target, env: NodeJS.ProcessEnv): Failure | undefined {
   const variable = ENDPOINT_VARIABLES.find((name) => env[name]);
-  if (provider !== 's3' || endpoint !== undefined || variable === undefined) return;
-  throw new Failure('config', `has no endpoint, so ${variable} would apply to the destination too`, {
+  if (provider !== 's3' || endpoint !== undefined || variable === undefined) return undefined;
+  return new Failure('config', `has no endpoint, so ${variable} would apply to the destination too`, {
     hint: 'Write endpoint into the file, such as https://s3.amazonaws.com.',
   });
 }
 
 /** Two buckets of one service may share the identity of the machine, but never keys in the source's variables. */
-function requireSharedIdentity(from: Target, to: Target, env: NodeJS.ProcessEnv): void {
-  if (from.provider !== to.provider) return;
+function sharedIdentity(from: Target, to: Target, env: NodeJS.ProcessEnv): Failure | undefined {
+  if (from.provider !== to.provider) return undefined;
   const variable = KEY_VARIABLES[to.provider].find((name) => env[name]);
-  if (variable === undefined && isSameService(from, to)) return;
+  if (variable === undefined && isSameService(from, to)) return undefined;
   const which = variable === undefined ? 'identity' : `credentials in ${variable}`;
-  throw new Failure('config', `has no credentials, so the destination would get the source's ${which}`, {
+  return new Failure('config', `has no credentials, so the destination would get the source's ${which}`, {
     hint: 'Give the destination its own: write credentials-dir into the file.',
   });
 }

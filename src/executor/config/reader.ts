@@ -1,23 +1,58 @@
+/** How a run's messages name its settings. */
 import { SETTINGS, type Setting, type SettingName } from '../../api/settings.ts';
-import { KUBERNETES, type Reader, type SettingRef } from '../../base/words.ts';
+import type { Failure } from '../../base/failure.ts';
+import { KUBERNETES, words, type Reader, type SettingRef, type Words } from '../../base/words.ts';
+
+/** Where a user has written a setting. */
+export type Source = 'flag' | 'variable' | 'file';
+
+/** What a run was given. */
+export interface Written {
+  /** Of each setting that was given. */
+  readonly sources: Partial<Record<SettingName, Source>>;
+  /** The file of `--config`. */
+  readonly config?: string | undefined;
+  /** The file of `copy --to`. */
+  readonly to?: string | undefined;
+}
 
 const ENTRIES = Object.entries(SETTINGS) as [SettingName, Setting<unknown>][];
 
-/** The setting that a text refers to. A block of fields stands for its first, as `assumeRole` does for `assumeRole.roleArn`. */
-function find(ref: SettingRef): (typeof ENTRIES)[number] | undefined {
-  if ('flag' in ref) return ENTRIES.find(([, { flag }]) => flag === ref.flag);
-  const path = ref.field.startsWith('target.') ? `spec.backup.${ref.field}` : ref.field;
-  return (
-    ENTRIES.find(([, { field }]) => field === path) ??
-    ENTRIES.find(([, { field }]) => field?.startsWith(`${path}.`))
-  );
+/** The settings that a text can mean. Several may share a field, and a block such as `assumeRole` stands for its fields. */
+function settingsOf(ref: SettingRef): typeof ENTRIES {
+  if ('flag' in ref) return ENTRIES.filter(([, { flag }]) => flag === ref.flag);
+  const path = `.${ref.field}.`;
+  const within = ENTRIES.filter(([, { field = '' }]) => `.${field}.`.includes(path));
+  const exact = within.filter(([, { field = '' }]) => `.${field}.`.endsWith(path));
+  return exact.length > 0 ? exact : within;
 }
 
-/** Somebody on a machine, who calls each setting by its flag. */
-export const ON_COMMAND_LINE: Reader = {
-  place: 'machine',
-  nameOf: (ref) => {
-    const [, setting] = find(ref) ?? [];
-    return setting === undefined ? KUBERNETES.nameOf(ref) : `--${setting.flag}`;
+/** The reader of a run on a machine. A setting has the name that the user wrote, or else its flag. */
+export function machineReader({ sources, config, to }: Written): Reader {
+  const nameOf = (ref: SettingRef): string => {
+    const candidates = settingsOf(ref);
+    const found = candidates.find(([name]) => name in sources) ?? candidates[0];
+    if (found === undefined) return KUBERNETES.nameOf(ref);
+    const [name, { flag, env }] = found;
+    return { flag: `--${flag}`, variable: env, file: `${flag} in ${config}` }[sources[name] ?? 'flag'];
+  };
+  const nameInDestination = (ref: SettingRef): string => {
+    const [, setting] = settingsOf(ref)[0] ?? [];
+    return setting === undefined ? nameOf(ref) : `${setting.flag} in ${to}`;
+  };
+  return { place: 'machine', nameOf, nameInDestination };
+}
+
+/** The reader of a Job. The target of a copy is not that in `spec.backup`. */
+export const JOB_READER: Reader = {
+  ...KUBERNETES,
+  nameInDestination: (ref) => {
+    const path = settingsOf(ref)[0]?.[1].field?.replace(/^spec\.backup\./, '');
+    return path === undefined ? KUBERNETES.nameOf(ref) : `${path} of the copy`;
   },
 };
+
+/** A failure on one line, with its code and its fix. */
+export function describeFailure({ code, words: message, hintWords }: Failure): Words {
+  return hintWords === undefined ? words`${message} (${code})` : words`${message} (${code}). ${hintWords}`;
+}

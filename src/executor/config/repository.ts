@@ -1,5 +1,5 @@
 import { parseTarget } from '../../api/parse-target.ts';
-import { SETTINGS, type Setting, type Settings } from '../../api/settings.ts';
+import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { targetFrom } from '../../api/target-settings.ts';
 import type { Target } from '../../api/target.ts';
 import { trimSlashes } from '../../base/paths.ts';
@@ -39,13 +39,11 @@ export function locationOf(settings: Settings): BackupLocation {
 
 /** The target that the settings name, with its defaults. */
 export function targetOf(settings: Settings): Target {
-  if (settings.bucket === undefined && settings.azureContainer === undefined) throw missingSetting('bucket');
-  return parseTarget({ bucket: settings.azureContainer, ...targetFrom(settings) }, nameOf);
+  if (!hasStore(settings)) throw missingSetting('bucket');
+  return parseTarget({ bucket: settings.azureContainer, ...targetFrom(settings) });
 }
 
-/** The flag for a field of the target, and the field itself for those who write an OpenBaoCluster. */
-function nameOf(path: string): string {
-  const field = `spec.backup.target.${path}`;
-  const setting = Object.values<Setting<unknown>>(SETTINGS).find((each) => each.field === field);
-  return setting === undefined ? field : `--${setting.flag} (${field})`;
+/** Whether the settings name a store. */
+export function hasStore({ bucket, azureContainer }: Settings): boolean {
+  return bucket !== undefined || azureContainer !== undefined;
 }

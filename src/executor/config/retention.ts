@@ -2,6 +2,7 @@ import { PERIODS } from '../../api/retention.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseDuration } from '../../base/units.ts';
+import { flag, words } from '../../base/words.ts';
 import type { RetentionPolicy } from '../../history/retention.ts';
 import type { Calendar } from '../../history/retention-calendar.ts';
 import { isCalendarOnly, limitsOf } from '../../history/retention-limits.ts';
@@ -31,7 +32,7 @@ export function requireUsableCalendar(settings: Settings): void {
   const keep = calendarOf(settings);
   const period = PERIODS.find((each) => keep[each] !== undefined);
   if (period === undefined || PERIODS.some((each) => keep[each])) return;
-  throw new Failure('config', `--keep-${period}: is 0, and no other period keeps a backup`, {
+  throw new Failure('config', words`${flag(`keep-${period}`)}: is 0, and no other period keeps a backup`, {
     hint: 'Set one to 1 or more, or leave them all out.',
   });
 }

@@ -11,6 +11,7 @@ import { digestOf } from '../../base/digest.ts';
 import { Failure } from '../../base/failure.ts';
 import { readText } from '../../base/given-text.ts';
 import { readRepeatably } from '../../base/named-file.ts';
+import { flag, words } from '../../base/words.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
 import type { BackupFacts } from '../../archive/facts.ts';
 import { isConfigMap } from './sandbox-seal.ts';
@@ -37,9 +38,13 @@ export function sealOfKeyFile(path: string, needs: SealNeeds): Seal | undefined 
     const key = DIGEST.test(id) ? byId.get(id) : [keys.key, keys.previous][index];
     if (key !== undefined) return [id, key.length === 32 ? key.toString('hex') : key.toString().trim()];
     const has = [...byId.keys()].join(', ');
-    throw new Failure('config', `--seal-file: the backup needs seal key ${id}, but ${path} has ${has}`, {
-      hint: 'Name a key file of this cluster that was saved after the backup. If you have set current_key_id yourself, name the configuration of the servers.',
-    });
+    throw new Failure(
+      'config',
+      words`${flag('seal-file')}: the backup needs seal key ${id}, but ${path} has ${has}`,
+      {
+        hint: 'Name a key file of this cluster that was saved after the backup. If you have set current_key_id yourself, name the configuration of the servers.',
+      },
+    );
   });
   return { type: 'static', options: staticOptions(options), plugins: [], pluginSettings: {} };
 }

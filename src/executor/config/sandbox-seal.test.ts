@@ -175,7 +175,7 @@ test('a variable that replaces an option of the seal file is named, without its 
   const options = { current_key: 'file:///wrong.key', current_key_id: 'k1' };
   const seal = { type: 'static', options, plugins: [], pluginSettings: {} };
   const env = { BAO_STATIC_SEAL_CURRENT_KEY: 'secret', BAO_STATIC_SEAL_CURRENT_KEY_ID: 'k1' };
-  expect(replacedOptions(seal, env)).toEqual([
+  expect(replacedOptions(seal, env).map(String)).toEqual([
     'the seal uses BAO_STATIC_SEAL_CURRENT_KEY, not current_key of --seal-file: the servers need that variable too',
   ]);
   expect(replacedOptions(seal, {})).toEqual([]);

@@ -4,15 +4,16 @@ import { parseAllDocuments } from 'yaml';
 import * as z from 'zod';
 import { SERVER_ENV } from '../../api/cluster/rehearsal.ts';
 import { baoVariable } from '../../base/environment.ts';
-import { Failure, messageOf } from '../../base/failure.ts';
+import { asFailure, Failure, messageOf } from '../../base/failure.ts';
 import { readText } from '../../base/given-text.ts';
 import { readDocument, readRepeatably } from '../../base/named-file.ts';
 import { requireShallowYaml } from '../../base/yaml-depth.ts';
+import { flag, words, type Words } from '../../base/words.ts';
 import { joinItems, parseConfiguration, type Block } from '../../sandbox/hcl.ts';
 import { sealIn, sealsIn, type Seal } from '../../sandbox/seal-configuration.ts';
 import { fitOf } from '../../archive/fit.ts';
 
-const FLAG = '--seal-file';
+const FLAG = flag('seal-file');
 const CONFIGURATION_FILE = /\.(hcl|json)$/;
 const FILE_URL = 'file://';
 /** Options of the built-in seals that are plain paths. */
@@ -47,14 +48,14 @@ function filesIn(folder: string): string[] {
   try {
     names = readdirSync(folder).sort();
   } catch (error) {
-    throw new Failure('config', `${FLAG}: ${messageOf(error)}`, { cause: error });
+    throw new Failure('config', words`${FLAG}: ${messageOf(error)}`, { cause: error });
   }
   const files = names
     .filter((name) => CONFIGURATION_FILE.test(name) && !name.startsWith('.#'))
     .map((name) => join(folder, name))
     .filter((file) => statSync(file, { throwIfNoEntry: false })?.isDirectory() !== true && !isBlank(file));
   if (files.length > 0) return files;
-  throw new Failure('config', `${FLAG}: the folder ${folder} has no .hcl or .json file`, {
+  throw new Failure('config', words`${FLAG}: the folder ${folder} has no .hcl or .json file`, {
     hint: 'Name what the servers get as -config.',
   });
 }
@@ -76,7 +77,7 @@ export function isConfigMap(text: string): boolean {
 const configMapSchema = z.object({ data: z.record(z.string(), z.string()) });
 
 function filesInConfigMap(text: string, file: string): string[] {
-  requireShallowYaml(text, `${FLAG}: ${file}`);
+  requireShallowYaml(text, `--seal-file: ${file}`);
   return parseAllDocuments(text, { logLevel: 'silent' })
     .flatMap((document) => Object.entries(configMapSchema.safeParse(document.toJS()).data?.data ?? {}))
     .flatMap(([name, content]) => (CONFIGURATION_FILE.test(name) ? [content] : []));
@@ -88,7 +89,7 @@ function readBlocks(file: string): Block[] {
   try {
     return texts.map((each) => parseConfiguration(each));
   } catch (error) {
-    throw new Failure('config', `${FLAG}: ${file}, ${messageOf(error)}`, {
+    throw new Failure('config', words`${FLAG}: ${file}, ${asFailure(error).words}`, {
       cause: error,
       hint: 'Name the configuration of the servers, in HCL or JSON, or the file of kubectl openbao seal-key save.',
     });
@@ -99,9 +100,13 @@ function requireOneSeal(path: string, configuration: Block): void {
   const enabled = sealsIn(configuration).filter(({ isDisabled }) => !isDisabled);
   if (enabled.length < 2) return;
   const types = enabled.map(({ type }) => type).join(', ');
-  throw new Failure('config', `${FLAG}: ${path} has ${enabled.length} seals that are enabled: ${types}`, {
-    hint: 'A server takes only one. Remove the others, or give them disabled = true.',
-  });
+  throw new Failure(
+    'config',
+    words`${FLAG}: ${path} has ${enabled.length} seals that are enabled: ${types}`,
+    {
+      hint: 'A server takes only one. Remove the others, or give them disabled = true.',
+    },
+  );
 }
 
 /** The server reads a relative path from its working directory, which is often the folder of its configuration. */
@@ -156,7 +161,7 @@ export function ambiguousFiles(seal: Seal, path: string): string[] {
  */
 export function requireType({ type }: Seal, needed: string): void {
   if (fitOf({ sealType: needed }, { sealType: type }, { isForced: false }).fits) return;
-  throw new Failure('config', `${FLAG}: has the ${type} seal, but the backup needs its ${needed} seal`, {
+  throw new Failure('config', words`${FLAG}: has the ${type} seal, but the backup needs its ${needed} seal`, {
     hint: 'Name the configuration that the servers had when the snapshot was made.',
   });
 }
@@ -176,7 +181,7 @@ export function requireAddress(
   if (type !== 'transit' || name === undefined || hasAddress) return;
   throw new Failure(
     'config',
-    `${FLAG}: the transit seal has no address, and ${name} may be that of the live cluster`,
+    words`${FLAG}: the transit seal has no address, and ${name} may be that of the live cluster`,
     {
       hint: `Set ${SERVER_ENV}VAULT_ADDR to the address of the seal, and ${SERVER_ENV}VAULT_TOKEN to its token.`,
     },
@@ -191,11 +196,11 @@ export function requireAddress(
 export function requireReferences({ type, options }: Seal, env: Readonly<Record<string, string>>): void {
   for (const [option, value] of Object.entries(options)) {
     if (variableFor(option, env) !== undefined) continue;
-    const subject = `${FLAG}: ${option} of the ${type} seal`;
+    const subject = words`${FLAG}: ${option} of the ${type} seal`;
     const [, scheme, name = ''] = /^(env|file):\/\/(.+)$/.exec(String(value)) ?? [];
     if (scheme === 'file') requireReadable(subject, name);
     if (scheme !== 'env' || env[name] !== undefined) continue;
-    throw new Failure('config', `${subject} is in the variable ${name}, which is not set`, {
+    throw new Failure('config', words`${subject} is in the variable ${name}, which is not set`, {
       hint: `Export ${name} as the servers have it, for example from the EnvironmentFile of their unit. sudo drops it without -E.`,
     });
   }
@@ -210,18 +215,18 @@ function variableFor(option: string, env: Readonly<Record<string, string>>): str
  * A warning for each option that a variable replaces: a rehearsal then shows nothing about the value in the file.
  * @param env of the sandbox
  */
-export function replacedOptions({ type, options }: Seal, env: Readonly<Record<string, string>>): string[] {
+export function replacedOptions({ type, options }: Seal, env: Readonly<Record<string, string>>): Words[] {
   const ofType = Object.entries(env).filter(
     ([name, value]) => value && name.includes(`_${type.toUpperCase()}_`),
   );
   return Object.entries(options).flatMap(([option, value]) => {
     const name = variableFor(option, Object.fromEntries(ofType));
     if (name === undefined || [env[name], `env://${name}`].includes(String(value))) return [];
-    return `the seal uses ${name}, not ${option} of ${FLAG}: the servers need that variable too`;
+    return words`the seal uses ${name}, not ${option} of ${FLAG}: the servers need that variable too`;
   });
 }
 
-function requireReadable(subject: string, path: string): void {
+function requireReadable(subject: Words, path: string): void {
   try {
     accessSync(path, constants.R_OK);
   } catch (error) {
@@ -229,7 +234,7 @@ function requireReadable(subject: string, path: string): void {
     const ifMissing = isAbsolute(path)
       ? 'Copy it from a server.'
       : 'It is neither in this folder nor next to the configuration: run the command in the working directory of the server.';
-    throw new Failure('config', `${subject}: cannot read ${path} (${code})`, {
+    throw new Failure('config', words`${subject}: cannot read ${path} (${code})`, {
       cause: error,
       hint: code === 'EACCES' ? 'Run the command as the user of the server.' : ifMissing,
     });

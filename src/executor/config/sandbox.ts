@@ -6,6 +6,7 @@ import { programName } from '../../api/product.ts';
 import type { Settings } from '../../api/settings.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { formatBytes } from '../../base/units.ts';
+import { byPlace, flag, words } from '../../base/words.ts';
 import type { Health } from '../../openbao/node.ts';
 import { sideOf, type BackupFacts } from '../../archive/facts.ts';
 import { fitOf } from '../../archive/fit.ts';
@@ -69,7 +70,7 @@ function requireFit(facts: BackupFacts, { product, version }: Health): void {
     'rehearsal-failed',
     `was made by ${programName(backup.product, backup.version)}, whose secrets engines ${programName(product, version)} does not see`,
     {
-      hint: 'Use the product and version that made the backup: set --server-binary, or spec.backup.rehearsal.image.',
+      hint: words`Use the product and version that made the backup: set ${byPlace({ kubernetes: 'spec.backup.rehearsal.image', machine: flag('server-binary') })}.`,
     },
   );
 }
@@ -81,7 +82,7 @@ function requireSpace(folder: string, manifest: BackupFacts | undefined): void {
     const { bavail, bsize } = statfsSync(folder);
     free = bavail * bsize;
   } catch (error) {
-    throw new Failure('config', `--work-dir: ${messageOf(error)}`, {
+    throw new Failure('config', words`${flag('work-dir')}: ${messageOf(error)}`, {
       cause: error,
       hint: 'Name a folder that exists.',
     });
@@ -90,8 +91,13 @@ function requireSpace(folder: string, manifest: BackupFacts | undefined): void {
   if (needed <= free) return;
   throw new Failure(
     'config',
-    `--work-dir: a sandbox for this backup needs ${formatBytes(needed)}, but ${folder} has ${formatBytes(free)} free`,
-    { hint: 'Name a folder on a larger volume. In Kubernetes, the sandbox uses the disk of its node.' },
+    words`${flag('work-dir')}: a sandbox for this backup needs ${formatBytes(needed)}, but ${folder} has ${formatBytes(free)} free`,
+    {
+      hint: byPlace({
+        kubernetes: 'Give the node more room: the sandbox uses its disk.',
+        machine: 'Name a folder on a larger volume.',
+      }),
+    },
   );
 }
 
@@ -120,7 +126,7 @@ function sealFor(
   if (seal === undefined && type !== undefined) {
     throw new Failure(
       'config',
-      `--seal-file: ${sealFile} has no seal, but the backup needs its ${type} seal`,
+      words`${flag('seal-file')}: ${sealFile} has no seal, but the backup needs its ${type} seal`,
       {
         hint: 'Name the file with the stanza seal, or the whole folder that the servers get as -config.',
       },

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { CREDENTIAL_KEYS } from '../../api/credentials.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { readText, type TextForm } from '../../base/given-text.ts';
+import { flag, words } from '../../base/words.ts';
 
 const FORMS: Readonly<Record<string, TextForm>> = CREDENTIAL_KEYS;
 
@@ -17,7 +18,7 @@ export function readSecretFolder(folder: string): Record<string, string> {
       .filter((name) => !name.startsWith('.') && statSync(join(folder, name)).isFile())
       .map((name) => [name, readFileSync(join(folder, name))]);
   } catch (error) {
-    throw new Failure('config', `--credentials-dir: ${messageOf(error)}`, { cause: error });
+    throw new Failure('config', words`${flag('credentials-dir')}: ${messageOf(error)}`, { cause: error });
   }
   return Object.fromEntries(
     files.map(([key, bytes]) => [key, readText(bytes, `${key} in the credentials`, FORMS[key] ?? 'any')]),

@@ -14,7 +14,7 @@ import { readSettings } from './settings.ts';
 /** The access for these settings and variables, and its warnings. */
 function read(settings: Settings, env: NodeJS.ProcessEnv, needsAddress = false) {
   const warnings: string[] = [];
-  const access = clusterAccess(settings, { env, needsAddress, log: (line) => warnings.push(line) });
+  const access = clusterAccess(settings, { env, needsAddress, log: (line) => warnings.push(String(line)) });
   return { ...access, warnings };
 }
 

@@ -1,6 +1,7 @@
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { readCertificates } from '../../base/certificates.ts';
 import { Failure } from '../../base/failure.ts';
+import { warning, type Words } from '../../base/words.ts';
 import { clientOptionsIn, type Warn } from '../../openbao/environment/client-options.ts';
 import { DEFAULT_ADDRESS, serverAddress } from '../../openbao/environment/address.ts';
 import {
@@ -27,7 +28,7 @@ const REQUEST_TIMEOUT = 10_000;
 export interface ServerInput {
   readonly env: NodeJS.ProcessEnv;
   /** Gets a warning for each variable of `bao` that is not obeyed. */
-  readonly log: (line: string) => void;
+  readonly log: (line: Words) => void;
   /** Whether the address has no default and must be unambiguous, as for a command that replaces data. */
   readonly needsAddress?: boolean;
 }
@@ -37,7 +38,7 @@ export interface ServerInput {
  * @throws {Failure} `config`
  */
 export function clusterAccess(settings: RunSettings, input: ServerInput): ClusterAccess {
-  const warn: Warn = (line) => input.log(`warning: ${line}`);
+  const warn: Warn = (line) => input.log(warning(line));
   const { env, others } = withoutOtherServer(settings, input.env);
   for (const line of [...unobeyedIn(env), ...others, ...unusedIn(settings, env)]) warn(line);
   const addresses = requireAddresses(settings, input, warn);

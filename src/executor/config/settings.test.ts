@@ -65,15 +65,12 @@ describe('targetOf', () => {
   });
 
   test.each([
-    [{ bucket: 'b', provider: 'ftp' }, /^--provider \(spec\.backup\.target\.provider\): /],
-    [
-      { bucket: 'b', partSize: 1 },
-      /^--part-size \(spec\.backup\.target\.partSize\): must be at least 5242880/,
-    ],
-    [{ bucket: 'b', endpoint: 'minio:9000' }, /^--endpoint \(spec\.backup\.target\.endpoint\): is not a URL/],
-    [{ bucket: 'b', provider: 'azure' }, /^--azure-storage-account \(.*\): is required for provider azure/],
+    [{ bucket: 'b', provider: 'ftp' }, /^target\.provider: /],
+    [{ bucket: 'b', partSize: 1 }, /^target\.partSize: must be at least 5242880/],
+    [{ bucket: 'b', endpoint: 'minio:9000' }, /^target\.endpoint: is not a URL/],
+    [{ bucket: 'b', provider: 'azure' }, /^target\.azure\.storageAccount: is required for provider azure/],
     [{}, /^--bucket is missing/],
-  ])('names flag and field for %j', (settings, message) => {
+  ])('names the field for %j', (settings, message) => {
     expect(failure(() => targetOf(settings))).toMatchObject({
       code: 'config',
       message: expect.stringMatching(message) as unknown,

@@ -2,13 +2,20 @@ import { list } from '../../api/setting-parsers.ts';
 import { requireKnownRules, RETENTION_SETTING_NAMES } from '../../api/retention-settings.ts';
 import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
+import { byPlace, words } from '../../base/words.ts';
 import type { ConfiguredSetting, ConfiguredSettings } from './config-file.ts';
 import { withoutForeignVariables } from './foreign-variables.ts';
+import type { Source } from './reader.ts';
 import { checkLimitNames, requireUsableCalendar } from './retention.ts';
 import { storeConflict } from './store-conflict.ts';
 
 /** Texts as they were given on the command line: `--part-size 16MiB` is `{ partSize: '16MiB' }`, a switch is `true`. */
 export type GivenFlags = Readonly<Record<string, string | true | undefined>>;
+
+/** The text of a setting, and where it was given. */
+export interface GivenText extends ConfiguredSetting {
+  readonly source: Source;
+}
 
 /** Settings, and what the precedence of their sources hides. */
 export type RunSettings = Settings & {
@@ -36,11 +43,13 @@ const RULES: ReadonlySet<string> = new Set([...RETENTION_SETTING_NAMES, 'abandon
 /**
  * Settings from the command line, else from the environment, else from the configuration file. An empty variable counts as not set.
  * @param onGiven receives the text of each valid setting, and where it was given
+ * @param configName what errors call the option that names the file, if that is not `--config`
  */
 export async function readSettings(
   flags: GivenFlags,
   variables: NodeJS.ProcessEnv,
-  onGiven: (given: ConfiguredSetting) => void = () => undefined,
+  onGiven: (given: GivenText, setting: SettingName) => void = () => undefined,
+  configName?: string,
 ): Promise<GivenSettings> {
   const { env, warnings: foreign } = withoutForeignVariables(variables);
   const warnings = [...foreign];
@@ -57,19 +66,19 @@ export async function readSettings(
     }
   };
   attempt(() => requireServerFlags(flags));
-  const file = configFileOf(flags, env);
+  const { file, option } = configFileOf(flags, env, configName);
   let configured: ConfiguredSettings = {};
-  if (file !== undefined) {
+  if (file !== '') {
     // Most runs have no file, and need not load the YAML parser.
     const { readConfigFile } = await import('./config-file.ts');
-    configured = attempt(() => readConfigFile(file, (failure) => ofRules.push(failure))) ?? {};
+    configured = attempt(() => readConfigFile(file, option, (failure) => ofRules.push(failure))) ?? {};
   }
   for (const [name, setting] of Object.entries(SETTINGS) as [SettingName, Setting<unknown>][]) {
     const sources = sourcesOf(setting, flags[name], env, configured[name]);
     const value = attempt(() => valueOf(setting, sources), RULES.has(name));
     if (value === undefined) continue;
     settings[name] = value;
-    for (const given of sources) onGiven(given);
+    for (const given of sources) onGiven(given, name);
   }
   attempt(() => requireKnownRules(env), true);
   attempt(() => warnings.push(...checkLimitNames(settings as Settings, env)), true);
@@ -81,7 +90,7 @@ export async function readSettings(
     settings: { ...(settings as Settings), ...named },
     ...firstOf(failures, ofRules),
     ...(warnings.length > 0 && { warnings }),
-    storeConflict: storeConflict({ path: String(file), settings: configured }, env, flags),
+    storeConflict: storeConflict({ path: file, settings: configured }, env, flags),
   };
 }
 
@@ -121,8 +130,9 @@ function sourcesOf(
   onCommandLine: GivenFlags[string],
   env: NodeJS.ProcessEnv,
   configured: ConfiguredSetting | undefined,
-): ConfiguredSetting[] {
-  const all = [givenText(setting, onCommandLine, {}), givenText(setting, undefined, env), configured];
+): GivenText[] {
+  const inFile = configured && ({ ...configured, source: 'file' } as const);
+  const all = [givenText(setting, onCommandLine, {}), givenText(setting, undefined, env), inFile];
   return all.filter((each) => each !== undefined).slice(0, setting.adds ? undefined : 1);
 }
 
@@ -131,8 +141,14 @@ function valueOf({ parse }: Setting<unknown>, sources: readonly ConfiguredSettin
   return values.length > 1 ? values.flat() : values[0];
 }
 
-function configFileOf(flags: GivenFlags, env: NodeJS.ProcessEnv): string | undefined {
-  return givenText(SETTINGS.config, flags.config, env)?.text || undefined;
+/** The configuration file, which is empty if there is none, and what errors call the option that names it. */
+function configFileOf(
+  flags: GivenFlags,
+  env: NodeJS.ProcessEnv,
+  option: string | undefined,
+): Record<'file' | 'option', string> {
+  const { text = '', name = '' } = givenText(SETTINGS.config, flags.config, env) ?? {};
+  return { file: text, option: option ?? name };
 }
 
 /** The text of a setting on the command line or in the environment, and what the user calls it there. */
@@ -140,12 +156,12 @@ function givenText(
   { flag, env: variable }: Setting<unknown>,
   onCommandLine: GivenFlags[string],
   env: NodeJS.ProcessEnv,
-): ConfiguredSetting | undefined {
+): GivenText | undefined {
   if (onCommandLine !== undefined) {
-    return { text: onCommandLine === true ? 'true' : onCommandLine, name: `--${flag}` };
+    return { text: onCommandLine === true ? 'true' : onCommandLine, name: `--${flag}`, source: 'flag' };
   }
   const text = env[variable];
-  return text ? { text, name: variable } : undefined;
+  return text ? { text, name: variable, source: 'variable' } : undefined;
 }
 
 /**
@@ -161,8 +177,8 @@ export function requireSetting<K extends SettingName>(settings: Settings, name: 
 /** The error for a missing setting, with how to set it. */
 export function missingSetting(name: SettingName): Failure {
   const { flag, env, field, description }: Setting<unknown> = SETTINGS[name];
-  const inCluster = field === undefined ? '' : `, or ${field} in an OpenBaoCluster`;
+  const inCluster = byPlace({ kubernetes: field === undefined ? '' : `, or ${field} in an OpenBaoCluster` });
   return new Failure('config', `--${flag} is missing (${description})`, {
-    hint: `Set --${flag} or ${env}${inCluster}.`,
+    hint: words`Set --${flag} or ${env}${inCluster}.`,
   });
 }

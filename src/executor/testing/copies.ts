@@ -45,6 +45,6 @@ export const writes = ({ requests }: MemoryStore): string[] =>
 export async function warningsIn(store: MemoryStore, before?: Date): Promise<string[]> {
   const found: string[] = [];
   const selector = { wanted: 'latest', withoutManifest: false, now: NOW, ignorePredecessor: true, before };
-  await selectBackup(repositoryIn(store), { ...selector, warn: (text) => found.push(text) }, signal);
+  await selectBackup(repositoryIn(store), { ...selector, warn: (text) => found.push(String(text)) }, signal);
   return found;
 }

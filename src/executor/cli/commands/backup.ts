@@ -1,7 +1,8 @@
-import type { ReportedResult } from '../../../api/report.ts';
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
+import { joinWords, note, toned, words, type Words } from '../../../base/words.ts';
+import { nameOf, sentences } from '../../../archive/backup-names.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, type SnapshotLimits } from '../../../openbao/snapshot.ts';
 import { shortId } from '../../../archive/short-id.ts';
 import { kindOf } from '../../config/backup-kind.ts';
@@ -13,7 +14,13 @@ import { runMaintenance, type MaintenanceResult } from '../../maintenance/mainte
 import { makeBackup, type BackupResult } from '../../operations/backup/backup.ts';
 import { rootKeyFailure } from '../../operations/check/root-key.ts';
 import { summaryOf } from '../../repository/inventory.ts';
-import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import {
+  LOCATION_SETTINGS,
+  SERVER_SETTINGS,
+  STORE_SETTINGS,
+  type Command,
+  type CommandResult,
+} from '../command.ts';
 import { explainHold } from '../explain-hold.ts';
 
 /** `backup`: takes, verifies and stores a snapshot, then applies retention. */
@@ -41,6 +48,9 @@ export const backupCommand: Command = {
     'metricsFile',
     'interval',
   ],
+  options: [
+    { flags: '--wait', description: 'as in kubectl openbao; this command always waits', isHidden: true },
+  ],
   examples: [
     {
       comment: 'Back up to S3, with the token in BAO_TOKEN',
@@ -52,7 +62,7 @@ export const backupCommand: Command = {
       command: 'backup-executor backup --config bao.yaml --kind scheduled --max-count 30 --quiet',
     },
   ],
-  run: async ({ settings, invalidRules, env, version, now, log, progress, signal }) => {
+  run: async ({ settings, invalidRules, flags, isTerminal, env, version, now, log, progress, signal }) => {
     const cluster = clusterAccess(settings, { env, log });
     const kind = kindOf(settings);
     const policy = policyOf(settings);
@@ -91,20 +101,24 @@ export const backupCommand: Command = {
     });
     const uploadNote = settings.concurrency === undefined ? undefined : repository.uploadNote;
     const notes = [made.warning, rootKeyNote(made), uploadNote, ...done.notes].filter(
-      (note) => note !== undefined,
+      (each) => each !== undefined,
     );
+    const remarks = [
+      ...notes.map((each) => note(each, '  ')),
+      ...(done.held === undefined ? [] : [explainHold(done.held, settings, done.holdsAll, flags)]),
+    ];
     return {
       data: dataOf(made, { ...done, notes }),
-      text: textOf(made, { ...done, notes }, settings),
-      brief: remarksOn({ ...done, notes }, settings).join('\n'),
+      text: textOf(made, done, remarks, isTerminal),
+      brief: joinWords(remarks, '\n'),
       ...(done.failure === undefined ? {} : { failure: done.failure }),
     };
   },
 };
 
-function rootKeyNote({ manifest }: BackupResult): string | undefined {
+function rootKeyNote({ manifest }: BackupResult): Words | undefined {
   const failure = rootKeyFailure(manifest);
-  return failure && `${failure.message} ${failure.hint ?? ''}`;
+  return failure && sentences(failure.words, failure.hintWords);
 }
 
 function limitsOf(settings: Settings): SnapshotLimits {
@@ -118,7 +132,10 @@ function limitsOf(settings: Settings): SnapshotLimits {
   };
 }
 
-function dataOf({ manifest, stored, withoutLeader }: BackupResult, done: MaintenanceResult): ReportedResult {
+function dataOf(
+  { manifest, stored, withoutLeader }: BackupResult,
+  done: MaintenanceResult,
+): CommandResult['data'] {
   return {
     backup: {
       ...summaryOf(manifest),
@@ -139,31 +156,34 @@ function dataOf({ manifest, stored, withoutLeader }: BackupResult, done: Mainten
   };
 }
 
-function textOf({ manifest, stored }: BackupResult, done: MaintenanceResult, settings: Settings): string {
+function textOf(
+  { manifest, stored }: BackupResult,
+  done: MaintenanceResult,
+  remarks: readonly Words[],
+  isTerminal = false,
+): Words {
   const took = manifest.finished.getTime() - manifest.started.getTime();
   const rate = formatBytes(manifest.bytes / Math.max(took / 1000, 0.001));
-  const count = (keys: readonly string[], words: string): string[] =>
-    keys.length === 0 ? [] : [`  ${words}: ${keys.length}`, ...keys.map((key) => `    ${key}`)];
-  return [
-    `Backed up and verified: ${manifest.key}`,
-    `  id         ${shortId(manifest.key)}`,
-    `  size       ${formatBytes(manifest.bytes)} in ${formatDuration(took)} (${rate}/s), ${stored.parts} part(s)`,
-    `  sha256     ${manifest.sha256}`,
-    `  raft       index ${manifest.raft.index}, term ${manifest.raft.term}`,
-    ...(manifest.source === undefined
+  const count = (keys: readonly string[], what: string): string[] =>
+    keys.length === 0
       ? []
-      : [`  read from  ${manifest.source.address} (${manifest.source.role})`]),
-    `  verified   ${manifest.provenBy}`,
-    ...count(done.deleted, 'old backups deleted'),
-    ...count(done.adopted, 'manifests written for runs that were killed'),
-    ...count(done.swept, 'abandoned uploads aborted'),
-    ...remarksOn(done, settings),
-  ].join('\n');
-}
-
-function remarksOn(done: MaintenanceResult, settings: Settings): string[] {
-  return [
-    ...done.notes.map((note) => `  note: ${note}`),
-    ...(done.held === undefined ? [] : [explainHold(done.held, settings, done.holdsAll)]),
-  ];
+      : [`  ${what}: ${keys.length}`, ...keys.map((key) => `    ${isTerminal ? nameOf(key) : key}`)];
+  return joinWords(
+    [
+      words`${toned('good', 'Backed up and verified:')} ${manifest.key}`,
+      `  id         ${shortId(manifest.key)}`,
+      `  size       ${formatBytes(manifest.bytes)} in ${formatDuration(took)} (${rate}/s), ${stored.parts} part(s)`,
+      `  sha256     ${manifest.sha256}`,
+      `  raft       index ${manifest.raft.index}, term ${manifest.raft.term}`,
+      ...(manifest.source === undefined
+        ? []
+        : [`  read from  ${manifest.source.address} (${manifest.source.role})`]),
+      `  verified   ${manifest.provenBy}`,
+      ...count(done.deleted, 'old backups deleted'),
+      ...count(done.adopted, 'manifests written for runs that were killed'),
+      ...count(done.swept, 'abandoned uploads aborted'),
+      ...remarks,
+    ],
+    '\n',
+  );
 }

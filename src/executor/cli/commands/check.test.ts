@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { Settings } from '../../../api/settings.ts';
+import { shortId } from '../../../archive/short-id.ts';
 import { recordings, replay } from '../../../openbao/testing/recordings.ts';
 import { objectKey, type BackupKind } from '../../../archive/keys.ts';
 import type { BackupManifest } from '../../../archive/manifest.ts';
@@ -73,7 +74,7 @@ test.each([
         what: 'OpenBao: active server',
         ok: false,
         code,
-        says: failure?.message,
+        says: failure?.words,
       },
       { side: 'store', check: 'write', what: 'store: write', ok: true, optional: false },
     ]);
@@ -88,9 +89,11 @@ test('the latest backup is never a pre-restore one, and a predecessor is named',
   try {
     const first = add(1, 'manual', 'aaaaaaaa');
     add(2, 'pre-restore', 'bbbbbbbb');
-    expect((await check('sealed', folder)).text).toContain(`the latest is ${first}`);
+    expect(String((await check('sealed', folder)).text)).toContain(`the latest is ${shortId(first)}`);
     const empty = add(3, 'manual', 'cccccccc');
-    expect((await check('sealed', folder)).text).toMatch(new RegExp(`two: ${empty} .* ${first}`));
+    expect(String((await check('sealed', folder)).text)).toMatch(
+      new RegExp(`two: ${shortId(empty)} .* ${shortId(first)}`),
+    );
   } finally {
     rmSync(folder, { recursive: true });
   }
@@ -122,7 +125,7 @@ test('what retention would delete takes a few lines, and nothing is deleted', as
   const keys = Array.from({ length: 40 }, (_key, day) => addBackup(folder.path, day + 1));
   const { data, text } = await check('sealed', folder.path, { maxCount: 5 });
   expect(data.wouldDelete).toMatchObject({ count: 35, kept: 5, oldestKept: keys[35] });
-  expect(text).toMatch(
+  expect(String(text)).toMatch(
     /would delete 35 backup.*:\n( {2}\S+: .*\n){3} {2}and 29 between them\n( {2}\S+: .*\n){3}\n/,
   );
   expect((await check('sealed', folder.path)).data).toMatchObject({

@@ -2,8 +2,10 @@ import { describePolicies, describeProtection } from '../../../api/describe-prot
 import type { Inventory, ReportedFinding } from '../../../api/report.ts';
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import type { Settings } from '../../../api/settings.ts';
-import { describeWouldDelete } from '../../../api/would-delete.ts';
+import { describeWouldDelete, type WouldDelete } from '../../../api/would-delete.ts';
 import { Failure } from '../../../base/failure.ts';
+import { flag, joinWords, paragraph, toned, words, type Unworded, type Words } from '../../../base/words.ts';
+import { nameOf } from '../../../archive/backup-names.ts';
 import { isArchiveClass } from '../../../stores/archive-class.ts';
 import { locationOf, openRepository, targetOf } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
@@ -11,7 +13,7 @@ import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
 import { ARCHIVE_FIX } from '../../maintenance/own-backup.ts';
 import { checkServer } from '../../operations/check/server.ts';
-import { checkStore } from '../../operations/check/store.ts';
+import { checkStore, type StoreCheck } from '../../operations/check/store.ts';
 import { findingOf, type Finding } from '../../operations/check/finding.ts';
 import { smallestPolicy, splitPolicies } from '../../operations/check/iam-policy.ts';
 import { describeChanges } from '../../repository/lost-backups.ts';
@@ -24,8 +26,7 @@ export const checkCommand: Command = {
   summary: 'test the login, the snapshot permission and each permission on the store',
   details:
     'Writes a small object and removes it again. With a KMS as the seal, it reads a snapshot and discards it. Reports what retention would delete, and what protects the bucket. ' +
-    'Prints the smallest policy for this bucket ' +
-    'and prefix, and a pair of policies with which backups cannot delete.',
+    'With --policy, and in a pipe, it prints the smallest policy for this bucket and prefix, and a pair of policies with which backups cannot delete.',
   settings: [
     ...SERVER_SETTINGS,
     ...STORE_SETTINGS,
@@ -36,12 +37,13 @@ export const checkCommand: Command = {
     'metricsFile',
   ],
   options: [
+    { flags: '--policy', description: 'print the policies for the store on a terminal too' },
     { flags: '--send-test-failure', description: 'report a made-up failure to each URL for failures' },
   ],
   examples: [
     { comment: 'Test the login and the bucket', command: 'backup-executor check --config bao.yaml' },
   ],
-  run: async ({ settings, options, env, log, now, signal }) => {
+  run: async ({ settings, options, isTerminal = false, env, log, now, signal }) => {
     const cluster = clusterAccess(settings, { env, log });
     // Fail early if the cluster's name is missing.
     locationOf(settings);
@@ -67,10 +69,8 @@ export const checkCommand: Command = {
       ...(await checkUrls({ settings, env }, options.sendTestFailure === true)),
     ].map((finding) => (settings.jobName === undefined ? finding : inJob(finding)));
     const reported = findings.map(reportFinding);
-    const lines = reported.flatMap(({ what, ok, optional, says, hint }) => [
-      `${ok ? 'ok    ' : optional ? 'warn  ' : 'FAILED'}  ${what}: ${says}`,
-      ...(hint === undefined ? [] : [`        ${hint}`]),
-    ]);
+    const policies = describePolicies(access);
+    const hidesPolicies = isTerminal && options.policy !== true && policies.length > 0;
     const { failure: worst, side: failedAt } = findings.find(({ ok, optional }) => !ok && !optional) ?? {};
     return {
       data: {
@@ -85,14 +85,17 @@ export const checkCommand: Command = {
         protection,
         ...access,
       },
-      text: [
-        ...lines,
-        ...describeInventory(inventory, latest, ofStore.doubts),
-        ...describeChanges(inventory),
-        ...describeWouldDelete(wouldDelete),
-        ...describeProtection(protection),
-        ...describePolicies(access),
-      ].join('\n'),
+      text: joinWords(
+        [
+          ...reported.flatMap(linesOf),
+          ...describeInventory({ ...ofStore, inventory, latest }),
+          ...describeChanges(inventory),
+          ...describeWouldDelete(wouldDelete && isTerminal ? withIds(wouldDelete) : wouldDelete),
+          ...describeProtection(protection),
+          ...(hidesPolicies ? ['', 'To see the smallest policies for this bucket, add --policy.'] : policies),
+        ],
+        '\n',
+      ),
       ...(worst === undefined ? {} : { failure: worst }),
     };
   },
@@ -109,39 +112,79 @@ function classFindings({ storageClass = '' }: Settings): Finding[] {
   const message = `${storageClass} is an archive class: copy works with it, but each backup ends with an error`;
   return findingOf(
     { side: 'store', check: 'class', optional: true },
-    new Failure('config', message, { hint: `${ARCHIVE_FIX}.` }),
+    new Failure('config', message, { hint: words`${ARCHIVE_FIX}.` }),
   );
 }
 
-function reportFinding({ side, check, ok, optional, description, failure }: Finding): ReportedFinding {
+function reportFinding({
+  side,
+  check,
+  ok,
+  optional,
+  description,
+  failure,
+}: Finding): Unworded<ReportedFinding> {
   const what = `${side === 'server' ? 'OpenBao' : side}: ${check === 'leader' ? 'active server' : check}`;
-  return { side, check, what, ok, optional, says: description, code: failure?.code, hint: failure?.hint };
+  return {
+    side,
+    check,
+    what,
+    ok,
+    optional,
+    says: description,
+    code: failure?.code,
+    hint: failure?.hintWords,
+  };
 }
 
-function describeInventory(
-  inventory: Inventory | undefined,
-  latest: string | undefined,
-  doubts: readonly string[] = [],
-): string[] {
+function linesOf({ what, ok, optional, says, hint }: Unworded<ReportedFinding>): Words[] {
+  const verdict = ok
+    ? toned('good', 'ok    ')
+    : optional
+      ? toned('warning', 'warn  ')
+      : toned('bad', 'FAILED');
+  return [
+    paragraph(words`${verdict}  `, words`${what}: ${says}`),
+    // Not wrapped, since a hint may have a command.
+    ...(hint === undefined ? [] : [words`        ${hint}`]),
+  ];
+}
+
+function withIds({ oldestKept, examples, ...counts }: WouldDelete): WouldDelete {
+  return {
+    ...counts,
+    oldestKept: oldestKept && nameOf(oldestKept),
+    examples: examples.map(({ key, because }) => ({ key: nameOf(key), because })),
+  };
+}
+
+type Listed = Pick<StoreCheck, 'inventory' | 'latest' | 'doubts' | 'mayBeAccepted'>;
+
+function describeInventory({ inventory, doubts = [], ...listed }: Listed): Words[] {
   if (inventory === undefined) return [];
   const { count, unusable } = inventory;
   if (count === 0 && unusable === undefined) return ['', 'The bucket has no backup of this cluster.'];
   return [
     '',
-    ...describeLatest(inventory, latest),
+    ...describeLatest(inventory, listed),
     ...doubts.map((doubt) => `A restore of latest is refused: ${doubt}.`),
     ...(unusable === undefined ? [] : [`${unusable} is newer, and cannot be used.`]),
-  ];
+  ].map((line) => paragraph('', line));
 }
 
-function describeLatest({ count, predecessor }: Inventory, latest: string | undefined): string[] {
-  return predecessor !== undefined && predecessor.newest !== latest
-    ? [
-        `The bucket has ${count} backup(s), and latest can mean two: ${latest ?? ''} of the newest cluster with this name, or ${predecessor.newest} of an earlier one.`,
-        'Restore one by its key, or keep the new data: set --accepted-backup to the first key.',
-        'If the cluster was rebuilt more than once, the data is in a still earlier one: list shows all.',
-      ]
-    : [
-        `The bucket has ${count} backup(s), ${latest === undefined ? 'but none that latest would take' : `the latest is ${latest}`}.`,
-      ];
+function describeLatest({ count, predecessor }: Inventory, { latest, mayBeAccepted }: Listed): Words[] {
+  const has = `The bucket has ${count} backup(s)`;
+  if (predecessor === undefined || predecessor.newest === latest)
+    return [
+      `${has}, ${latest === undefined ? 'but none that latest would take' : `the latest is ${nameOf(latest)}`}.`,
+    ];
+  const accept =
+    mayBeAccepted === true
+      ? words`, or keep the new data: set ${flag('accepted-backup')} to ${latest ?? ''}`
+      : '';
+  return [
+    `${has}, and latest can mean two: ${nameOf(latest ?? '')} of the newest cluster with this name, or ${nameOf(predecessor.newest)} of an earlier one.`,
+    words`Restore one by its ID${accept}.`,
+    'If the cluster was rebuilt more than once, the data is in a still earlier one: list shows all.',
+  ];
 }

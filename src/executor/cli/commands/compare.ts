@@ -1,5 +1,6 @@
 import { describeCompared } from '../../../recovery/describe-compared.ts';
 import { Failure } from '../../../base/failure.ts';
+import { nameOf } from '../../../archive/backup-names.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
 import { compareContents, contentsOf, type Contents } from '../../inspect/compare.ts';
 import { sandboxOpener, type SettingsFor } from '../../operations/open-backup.ts';
@@ -22,7 +23,7 @@ export const compareCommand: Command = {
   details:
     'Opens both, one after the other, in a sandbox (an OpenBao without a network), and names the secrets engines, auth methods, ' +
     'policies and secrets that were added (+), removed (-) or changed (~) from the older to the newer one. Values are never shown.',
-  argument: { name: 'backups...', description: `two keys, IDs or snapshot files; one may be ${LATEST}` },
+  argument: { name: 'backups...', description: `two IDs, names or snapshot files; one may be ${LATEST}` },
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...SANDBOX_SETTINGS],
   options: [WITHOUT_MANIFEST],
   examples: [
@@ -41,9 +42,9 @@ export const compareCommand: Command = {
     if (keys.length !== 2) {
       throw new Failure(
         'config',
-        `compare takes the keys of two backups, not ${input.argument === '' ? 0 : keys.length}`,
+        `compare takes two backups, not ${input.argument === '' ? 0 : keys.length}`,
         {
-          hint: 'backup-executor list shows the keys.',
+          hint: 'backup-executor list shows their IDs.',
         },
       );
     }
@@ -73,7 +74,7 @@ async function sideOf(source: BackupSource, settingsFor: SettingsFor, input: Com
   const facts = await factsOf(source, await selectFrom(source, signal), signal);
   const withSandbox = sandboxOpener(source.reader, settingsFor, input);
   const read = (): Promise<Contents> => {
-    log(`looking into ${facts.key}`);
+    log(`looking into ${nameOf(facts.key)}`);
     return withSandbox(facts, contentsOf);
   };
   return { key: facts.key, started: facts.started, read };

@@ -1,13 +1,15 @@
 import type { ReportedResult } from '../../../api/report.ts';
-import type { Settings } from '../../../api/settings.ts';
-import { Failure } from '../../../base/failure.ts';
+import { asFailure, Failure } from '../../../base/failure.ts';
 import { formatBytes } from '../../../base/units.ts';
-import { destinationOf } from '../../config/destination.ts';
+import { joinWords, note, paragraph, words, type Words } from '../../../base/words.ts';
+import { backupLines, type BackupLine } from '../backup-lines.ts';
+import { nameOf, problemOf, sentences } from '../../../archive/backup-names.ts';
+import { destinationOf, inDestination } from '../../config/destination.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { copyBackups, type CopyResult } from '../../operations/copy/copy.ts';
 import { latestBackup } from '../../../history/latest.ts';
-import { isDamage, withoutKey } from '../../repository/object-faults.ts';
+import { isDamage } from '../../repository/object-faults.ts';
 import { garbageCollector, limitYoungGeneration } from '../collect-garbage.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { explainHold } from '../explain-hold.ts';
@@ -37,7 +39,7 @@ export const copyCommand: Command = {
     { flags: '--to <FILE>', description: 'file with the settings of the destination, in YAML or JSON' },
     { flags: '--dry-run', description: 'print what would be copied and deleted, and write nothing' },
   ],
-  run: async ({ settings, options, env, now, log, progress, signal }) => {
+  run: async ({ settings, options, isTerminal = false, env, now, log, progress, signal }) => {
     if (typeof options.to !== 'string' || options.to === '') {
       throw new Failure('config', '--to is missing (file with the settings of the destination)', {
         hint: 'Write its bucket and credentials-dir into a file of the same form as --config.',
@@ -48,7 +50,9 @@ export const copyCommand: Command = {
     const policy = policyOf(to);
     const dryRun = options.dryRun === true;
     await using source = await openRepository(settings);
-    await using destination = await openRepository(to);
+    await using destination = await openRepository(to).catch((error: unknown) => {
+      throw inDestination(asFailure(error));
+    });
     // The listings come before the timer that does this for all commands.
     limitYoungGeneration();
     const plan = { policy, origin, accepted, addresses, now: now() };
@@ -62,9 +66,16 @@ export const copyCommand: Command = {
     const copy = summarize(done, plan);
     // A loss is accepted for the cluster, so in the source's settings unless the file has its own.
     const accepting = accepted === settings.acceptedBackup ? settings : to;
+    const ofCopy = { config: options.to, namespace: to.namespace, cluster: to.cluster };
+    const hold = done.held === undefined ? [] : [explainHold(done.held, accepting, done.holdsAll, ofCopy)];
+    const lines = [
+      ...linesOf(done, dryRun, backupLines(isTerminal)),
+      ...hold,
+      totalOf(copy, destination.url, isTerminal),
+    ];
     return {
       data: { copy, held: done.held, dryRun, copied: done.copied, deleted: done.deleted, notes: done.notes },
-      text: [...linesOf(done, dryRun, accepting), totalOf(copy, destination.url)].join('\n'),
+      text: joinWords(lines, '\n'),
       ...(failure && { failure }),
     };
   },
@@ -92,23 +103,26 @@ function skippedFailure({ skipped }: CopyResult): Failure | undefined {
   const more = skipped.size > 1 ? ` and ${skipped.size - 1} more` : '';
   const fix =
     'Make a new backup, or replace the damaged one in the source. Once the copy has a later backup, the next run succeeds.';
-  return new Failure(cause.code, `${key}${more} could not be copied: ${withoutKey(cause.message, key)}`, {
-    hint: `All others were copied. ${isDamage(cause) && cause.code !== 'object-archived' ? fix : (cause.hint ?? '')}`.trim(),
+  return new Failure(cause.code, words`${key}${more} could not be copied: ${problemOf(cause, key)}`, {
+    hint: sentences(
+      'All others were copied.',
+      isDamage(cause) && cause.code !== 'object-archived' ? fix : cause.hintWords,
+    ),
     cause,
   });
 }
 
-function linesOf(done: CopyResult, dryRun: boolean, settings: Settings): string[] {
+function linesOf(done: CopyResult, dryRun: boolean, line: BackupLine): Words[] {
   return [
-    ...done.copied.map((key) => `${dryRun ? 'would copy' : 'copied and verified'}  ${key}`),
-    ...[...done.skipped].map(([key, { message }]) => `not copied  ${key}: ${withoutKey(message, key)}`),
-    ...done.deleted.map((key) => `${dryRun ? 'would delete' : 'deleted by retention'}  ${key}`),
-    ...done.notes.map((note) => `note: ${note}`),
-    ...(done.held === undefined ? [] : [explainHold(done.held, settings, done.holdsAll)]),
+    ...done.copied.map((key) => line(dryRun ? 'would copy' : 'copied and verified', key)),
+    ...[...done.skipped].map(([key, failure]) => line('not copied', key, problemOf(failure, key))),
+    ...done.deleted.map((key) => line(dryRun ? 'would delete' : 'deleted by retention', key)),
+    ...done.notes.map((each) => note(each)),
   ];
 }
 
-function totalOf({ count, bytes, latest }: Summary, url: string): string {
-  const newest = latest === undefined ? '' : `; the latest is ${latest.key}`;
-  return `${url} has ${count} backup(s), ${formatBytes(bytes)}${newest}`;
+function totalOf({ count, bytes, latest }: Summary, url: string, isTerminal: boolean): Words {
+  const newest =
+    latest === undefined ? '' : `; the latest is ${isTerminal ? nameOf(latest.key) : latest.key}`;
+  return paragraph('', `${url} has ${count} backup(s), ${formatBytes(bytes)}${newest}`);
 }

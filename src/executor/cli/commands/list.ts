@@ -1,6 +1,7 @@
 import { judge } from '../../../history/verdict.ts';
-import { backupTable } from '../../../api/backup-rows.ts';
+import { backupListing } from '../../../api/backup-rows.ts';
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
+import { joinWords, note } from '../../../base/words.ts';
 import { hasLimit } from '../../../history/retention-limits.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
@@ -19,7 +20,7 @@ export const listCommand: Command = {
   name: 'list',
   summary: 'list the backups of a cluster',
   details:
-    'Wherever a key is taken, the ID works too. With --quiet it prints only the keys, and JSON without the manifests. ' +
+    'Every command takes a backup by its ID or by its full name. In a pipe the table has the names too. With --quiet it prints only the names, and JSON without the manifests. ' +
     'With the retention settings of backup, it shows why each backup is kept.',
   settings: [
     ...STORE_SETTINGS,
@@ -38,7 +39,7 @@ export const listCommand: Command = {
       command: 'backup-executor list --provider file --bucket /srv/backups --cluster=production -o json',
     },
   ],
-  run: async ({ settings, now, signal }) => {
+  run: async ({ settings, isTerminal, now, signal }) => {
     const policy = policyOf(settings);
     await using repository = await openRepository(settings);
     const catalogue = await repository.list(signal);
@@ -50,7 +51,7 @@ export const listCommand: Command = {
     const verdict = judge(catalogue, viewer);
     const rows = listRows(catalogue, viewer, verdict, plan);
     const refusal = plan && missingPinFailure(plan);
-    const notes = [...listNotes(catalogue, viewer, verdict), ...(refusal ? [refusal.message] : [])];
+    const notes = [...listNotes(catalogue, viewer, verdict), ...(refusal ? [refusal.words] : [])];
     if (catalogue.hider !== undefined) notes.push(hiderHint(catalogue.hider));
     // A Job's location is not mistyped, and its report must not name other tenants.
     const isWide = rows.length === 0 && settings.jobName === undefined;
@@ -68,10 +69,15 @@ export const listCommand: Command = {
         rows,
       },
       brief: rows.map(({ key }) => key).join('\n'),
-      text: [
-        rows.length === 0 ? `No backups below ${repository.prefix} in ${repository.url}.` : backupTable(rows),
-        ...notes.map((note) => `note: ${note}`),
-      ].join('\n'),
+      text: joinWords(
+        [
+          rows.length === 0
+            ? `No backups below ${repository.prefix} in ${repository.url}.`
+            : backupListing(rows, isTerminal),
+          ...notes.map((each) => note(each)),
+        ],
+        '\n',
+      ),
     };
   },
 };

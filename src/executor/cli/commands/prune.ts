@@ -1,5 +1,7 @@
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import { Failure } from '../../../base/failure.ts';
+import { joinWords, note } from '../../../base/words.ts';
+import { backupLines } from '../backup-lines.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { missingPinFailure } from '../../maintenance/missing-pins.ts';
@@ -31,7 +33,7 @@ export const pruneCommand: Command = {
       command: 'backup-executor prune --config bao.yaml --max-count 30 --dry-run',
     },
   ],
-  run: async ({ settings, storeConflict, options, now, signal }) => {
+  run: async ({ settings, storeConflict, options, flags, isTerminal, now, signal }) => {
     const policy = policyOf(settings);
     if (policy.maxCount === undefined && policy.maxAge === undefined && policy.keep === undefined) {
       throw new Failure('config', 'neither --max-count nor --max-age is given, so nothing would be deleted', {
@@ -41,29 +43,29 @@ export const pruneCommand: Command = {
     const { origin, acceptedBackup: accepted, address: addresses } = settings;
     const dryRun = options.dryRun === true;
     if (storeConflict !== undefined && !dryRun) {
-      throw new Failure(
-        'config',
-        'nothing is deleted while the variables and --config name different stores',
-        storeConflict,
-      );
+      throw storeConflict.with({
+        message: 'nothing is deleted while the variables and --config name different stores',
+      });
     }
     await using repository = await openRepository(settings);
     const plan = await prune({ repository, policy, origin, accepted, addresses, dryRun, now: now(), signal });
     const failure = missingPinFailure(plan);
+    const line = backupLines(isTerminal);
     return {
       ...(failure !== undefined && { failure }),
       data: { dryRun, ...plan },
-      text: [
-        ...(plan.keep.length + plan.delete.length === 0
-          ? [`No backups below ${repository.prefix} in ${repository.url}.`]
-          : []),
-        ...(plan.held === undefined ? [] : [explainHold(plan.held, settings, plan.holdsAll)]),
-        ...plan.delete.map(
-          ({ key, because }) => `${dryRun ? 'would delete' : 'deleted'}  ${key}: ${because}`,
-        ),
-        ...plan.keep.map(({ key, because }) => `${dryRun ? 'would keep' : 'kept'}  ${key}: ${because}`),
-        ...plan.notes.map((note) => `note: ${note}`),
-      ].join('\n'),
+      text: joinWords(
+        [
+          ...(plan.keep.length + plan.delete.length === 0
+            ? [`No backups below ${repository.prefix} in ${repository.url}.`]
+            : []),
+          ...(plan.held === undefined ? [] : [explainHold(plan.held, settings, plan.holdsAll, flags)]),
+          ...plan.delete.map(({ key, because }) => line(dryRun ? 'would delete' : 'deleted', key, because)),
+          ...plan.keep.map(({ key, because }) => line(dryRun ? 'would keep' : 'kept', key, because)),
+          ...plan.notes.map((each) => note(each)),
+        ],
+        '\n',
+      ),
     };
   },
 };

@@ -60,12 +60,12 @@ export const recoverCommand: Command = {
       description: 'only backups that were finished before it, such as 2026-12-18T09:30:00Z',
     },
     {
-      flags: '--backup <key>',
-      description: 'only this backup: its key or ID, or the path of a snapshot file',
+      flags: '--backup <backup>',
+      description: 'only this backup: its ID or name, or the path of a snapshot file',
     },
     WITHOUT_MANIFEST,
     {
-      flags: '--fallback <key>',
+      flags: '--fallback <backup>',
       description: 'a backup to search last, if the others do not have the secret',
     },
     {

@@ -1,21 +1,30 @@
 import { tmpdir } from 'node:os';
 import process from 'node:process';
 import { namespaceIn } from '../../../recovery/kv-path.ts';
-import type { Inventory, ReportedRehearsal } from '../../../api/report.ts';
+import type { Inventory } from '../../../api/report.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { formatDuration } from '../../../base/units.ts';
+import { flag, joinWords, toned, words, type Words } from '../../../base/words.ts';
+import type { Rehearsal } from '../../inspect/examine-sandbox.ts';
+import { markRehearsed, verifyOlder } from '../../operations/verify/older.ts';
+import { nameOf } from '../../../archive/backup-names.ts';
 import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
 import { isForeignKey } from '../../../archive/foreign-key.ts';
-import { rehearse } from '../../operations/rehearse/rehearse.ts';
+import { rehearse, type RehearsalResult } from '../../operations/rehearse/rehearse.ts';
 import { summarizeBackups } from '../../repository/inventory.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { backupsToTry, LATEST, type BackupSelector } from '../../repository/select.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { candidatesOf, openSource } from '../backup-source.ts';
-import { LOCATION_SETTINGS, SANDBOX_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { candidatesOf, openSource, type BackupSource } from '../backup-source.ts';
+import {
+  LOCATION_SETTINGS,
+  SANDBOX_SETTINGS,
+  STORE_SETTINGS,
+  type Command,
+  type CommandInput,
+} from '../command.ts';
 import { sandboxSettingsFor } from '../sandbox-settings.ts';
-import { withOlder } from '../rehearse-older.ts';
 
 /** `rehearse`: shows that a backup can be restored, and how long that takes. */
 export const rehearseCommand: Command = {
@@ -45,7 +54,7 @@ export const rehearseCommand: Command = {
     {
       comment: 'Rehearse the latest backup, and read a known secret',
       command:
-        'backup-executor rehearse --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --secret=secret/data/canary',
+        'backup-executor rehearse --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --secret=secret/canary',
     },
   ],
   run: async (input) => {
@@ -73,12 +82,33 @@ export const rehearseCommand: Command = {
     if (tried.failure === undefined && tried.rehearsal !== undefined && tried.rehearsal.level < 3)
       requireNoSecret(settings, tried.rehearsal.why ?? 'it stayed sealed');
     const { rehearsal, failure } = await withOlder(tried, source, input);
-    const listed = needsInventory(selector, settings) ? source.repository : undefined;
+    const listed = needsInventory(selector, input) ? source.repository : undefined;
     const inventory = await readInventory(listed, { ...selector, now: now() }, signal);
     const text = describeRun(rehearsal, failure);
     return { data: { rehearsal, inventory }, text, ...(failure !== undefined && { failure }) };
   },
 };
+
+/** Without a backup there is only a failure. */
+type Tried = Pick<RehearsalResult, 'failure'> & {
+  readonly rehearsal: RehearsalResult['rehearsal'] | undefined;
+};
+
+/** Follows a rehearsal: marks the backups that it found damaged or, if the latest has passed, verifies an older one. */
+async function withOlder(
+  tried: Tried,
+  { repository, selector }: BackupSource,
+  input: CommandInput,
+): Promise<Tried> {
+  const { rehearsal } = tried;
+  if (repository === undefined || rehearsal === undefined) return tried;
+  await markRehearsed(repository, rehearsal.damaged ?? [], input);
+  if (tried.failure !== undefined || selector.wanted !== LATEST || selector.before !== undefined)
+    return tried;
+  const turn = { rehearsed: rehearsal.key, previous: input.settings.verifiedLast, now: input.now() };
+  const { failure, ...found } = await verifyOlder(repository, turn, input);
+  return { rehearsal: { ...rehearsal, ...found }, failure };
+}
 
 function mayUnseal({ sealFile, unsealKeysFile }: Settings): boolean {
   return (sealFile ?? unsealKeysFile) !== undefined || process.stdin.isTTY;
@@ -88,16 +118,20 @@ function mayUnseal({ sealFile, unsealKeysFile }: Settings): boolean {
  * Fails if a known secret is to be read from a sealed sandbox. Jobs are exempt: the operator reports their level as a condition,
  * while a script sees only the exit code.
  */
-function requireNoSecret({ knownSecret, jobName }: Settings, cause: string): void {
+function requireNoSecret({ knownSecret, jobName }: Settings, cause: Words): void {
   if (knownSecret === undefined || jobName !== undefined) return;
-  throw new Failure('config', `--secret: ${knownSecret} cannot be read from a sealed sandbox: ${cause}`, {
-    hint: 'Give the keys of the servers with --seal-file, or those of a Shamir seal with --unseal-keys-file. Or remove --secret.',
-  });
+  throw new Failure(
+    'config',
+    words`${flag('secret')}: ${knownSecret} cannot be read from a sealed sandbox: ${cause}`,
+    {
+      hint: words`Give the seal of the servers with ${flag('seal-file')}, or the keys of a Shamir seal with ${flag('unseal-keys-file')}. Or remove ${flag('secret')}.`,
+    },
+  );
 }
 
-/** The metrics depend on whether a named backup is the latest. */
-function needsInventory({ wanted }: BackupSelector, { metricsFile }: Settings): boolean {
-  return wanted === LATEST || metricsFile !== undefined;
+/** The metrics, and the success of a scheduled run, depend on whether a named backup is the latest. */
+function needsInventory({ wanted }: BackupSelector, { settings, options }: CommandInput): boolean {
+  return wanted === LATEST || settings.metricsFile !== undefined || options.scheduled === true;
 }
 
 /** What the bucket has, so that the operator can correct its history. A failed listing does not fail the rehearsal. */
@@ -121,24 +155,31 @@ const LEVELS = [
 ] as const;
 
 /** A wrong setting shows nothing about the backup. */
-function describeRun(rehearsal: ReportedRehearsal | undefined, failure: Failure | undefined): string {
-  const isUntried = rehearsal === undefined || (rehearsal.level === 0 && failure?.code === 'config');
-  return isUntried ? 'Nothing was rehearsed.' : describe(rehearsal);
+function describeRun(rehearsal: Rehearsal | undefined, failure: Failure | undefined): Words {
+  if (rehearsal === undefined || (rehearsal.level === 0 && failure?.code === 'config'))
+    return 'Nothing was rehearsed.';
+  const { key, older, damaged = [key] } = rehearsal;
+  // A run also fails for other backups than the rehearsed one: newer or older ones that are damaged.
+  const hasFailed = failure !== undefined && older === undefined && damaged.includes(key);
+  return describe(hasFailed ? toned('bad', 'Rehearsal failed:') : 'Rehearsed:', rehearsal);
 }
 
-function describe(rehearsal: ReportedRehearsal): string {
+function describe(verdict: Words, rehearsal: Rehearsal): Words {
   const { key, made, level, seconds, entries, mounts, canary, why } = rehearsal;
-  return [
-    `Rehearsed: ${key}`,
-    `  level ${level} of 4: ${LEVELS[level]}`,
-    // Our own keys have the time.
-    ...(isForeignKey(key) ? [`  the snapshot is from ${made}`] : []),
-    ...(seconds > 0 ? [`  restored in ${formatDuration(seconds * 1_000)}`] : []),
-    ...(entries === undefined ? [] : [`  ${entries} entries in ${mounts ?? 0} secret engines`]),
-    ...(canary === undefined ? [] : [`  the canary is from ${canary}`]),
-    ...(why === undefined ? [] : [`  ${why}`]),
-    ...caveats(rehearsal),
-  ].join('\n');
+  return joinWords(
+    [
+      words`${verdict} ${key}`,
+      `  level ${level} of 4: ${LEVELS[level]}`,
+      // Our own keys have the time.
+      ...(isForeignKey(key) ? [`  the snapshot is from ${made}`] : []),
+      ...(seconds > 0 ? [`  restored in ${formatDuration(seconds * 1_000)}`] : []),
+      ...(entries === undefined ? [] : [`  ${entries} entries in ${mounts ?? 0} secret engines`]),
+      ...(canary === undefined ? [] : [`  the canary is from ${canary}`]),
+      ...(why === undefined ? [] : [words`  ${why}`]),
+      ...caveats(rehearsal),
+    ],
+    '\n',
+  );
 }
 
 function caveats({
@@ -149,15 +190,15 @@ function caveats({
   repaired = [],
   notTried = [],
   damaged = [],
-}: ReportedRehearsal): string[] {
+}: Rehearsal): Words[] {
   return [
     ...(program === undefined ? [] : [`  the sandbox ran ${program}`]),
     ...(rootSealKeyId === undefined
       ? []
       : [`  a restore also needs the earlier seal key ${rootSealKeyId}: keep it`]),
-    ...(older === undefined ? [] : [`  older backup ${older.result}: ${older.key}`]),
-    ...repaired.map((each) => `  no longer damaged: ${each}`),
-    ...notTried.map((what) => `  not tried: ${what}`),
+    ...(older === undefined ? [] : [`  older backup ${older.result}: ${nameOf(older.key)}`]),
+    ...repaired.map((each) => `  no longer damaged: ${nameOf(each)}`),
+    ...notTried.map((what) => words`  not tried: ${what}`),
     ...damaged.filter((other) => other !== key).map((newer) => `  ${newer} is newer, and damaged`),
   ];
 }

@@ -1,14 +1,15 @@
 import { toleratedWarning } from '../../../archive/archive.ts';
 import process from 'node:process';
 import type { Settings } from '../../../api/settings.ts';
-import { Failure } from '../../../base/failure.ts';
+import { asFailure, Failure } from '../../../base/failure.ts';
 import { confirm, type Question } from '../../../base/prompt.ts';
-import { shellWord } from '../../../base/shell.ts';
 import { parseDuration } from '../../../base/units.ts';
+import { flag, joinWords, note, toned, warning, words, type Words } from '../../../base/words.ts';
+import { sentences } from '../../../archive/backup-names.ts';
 import { DEFAULT_SNAPSHOT_LIMITS } from '../../../openbao/snapshot.ts';
 import type { RestoredCluster } from '../../../openbao/wait-until-restored.ts';
 import { parseObjectKey } from '../../../archive/keys.ts';
-import { openRepository } from '../../config/repository.ts';
+import { hasStore, openRepository } from '../../config/repository.ts';
 import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
 import { missingSetting } from '../../config/settings.ts';
@@ -16,7 +17,7 @@ import { readBackupSide } from '../../inspect/snapshot-facts.ts';
 import { makeBackup } from '../../operations/backup/backup.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { factsOf, hasStore, type BackupSource } from '../backup-source.ts';
+import { factsOf, type BackupSource } from '../backup-source.ts';
 import {
   LOCATION_SETTINGS,
   SERVER_SETTINGS,
@@ -25,9 +26,8 @@ import {
   type CommandInput,
   type CommandResult,
 } from '../command.ts';
-import { flagWords } from '../flag-words.ts';
 import { restoreAndRecord, type Tracking } from '../../operations/restore/track.ts';
-import { refuseLatest } from '../refuse-latest.ts';
+import { nextSteps, refuseLatest, undoCommand } from '../restore-advice.ts';
 import { obtainConsent } from '../restore-consent.ts';
 import { cloneWarning, describePlan, type RestorePlan } from '../../operations/restore/plan.ts';
 import { planRestore, requirePermission, type RestoreInput } from '../../operations/restore/restore.ts';
@@ -68,8 +68,8 @@ export const restoreCommand: Command = {
     },
     WITHOUT_MANIFEST,
     {
-      flags: '--wait <duration>',
-      description: `how long to wait for the cluster to recover (default: ${DEFAULT_WAIT})`,
+      flags: '--wait [duration]',
+      description: `how long to wait for the cluster to recover (default: ${DEFAULT_WAIT}); it always waits`,
     },
   ],
   examples: [
@@ -84,12 +84,12 @@ export const restoreCommand: Command = {
     },
   ],
   run: async (input) => {
-    const { settings, options, env, log: log, progress, signal } = input;
+    const { settings, options, env, log, progress, signal } = input;
     const cluster = clusterAccess(settings, { env, log, needsAddress: true });
     const credentials = () => loginCredentials(settings, env);
     // Fail early if credentials are missing.
     credentials();
-    const timeout = parseDuration(typeof options.wait === 'string' ? options.wait : DEFAULT_WAIT, '--wait');
+    const timeout = timeoutOf(options.wait);
     const [force, stated] = [options.force === true, statedBy(settings)];
     const use: Parameters<typeof withBackup>[1] = async (backup, repository, source) => {
       await using resources = new AsyncDisposableStack();
@@ -112,9 +112,9 @@ export const restoreCommand: Command = {
       if (options.dryRun === true) return await dryRun(input, restore, plan);
       if (process.stdin.isTTY) {
         await requirePermission(restore);
-        log(`\n${describePlan(plan, undoOf(input), input.now())}`);
+        log(words`\n${describePlan(plan, undoOf(input), input.now())}`);
       }
-      for (const warning of warningsOf(plan, restore)) log(warning);
+      for (const line of warningsOf(plan, restore)) log(line);
       const preRestoreBackup = process.stdin.isTTY
         ? await askAndBackUp(input, restore, destination)
         : undefined;
@@ -127,11 +127,21 @@ export const restoreCommand: Command = {
       };
       const { cluster: restored, hasTakenOver } = await restoreAndRecord(restore, plan, tracking);
       const result = resultOf(plan, restored, preRestoreBackup, undo);
-      return { ...result, text: [result.text, ...nextSteps(input, plan, hasTakenOver)].join('\n') };
+      return { ...result, text: joinWords([result.text, ...nextSteps(input, plan, hasTakenOver)], '\n') };
     };
     return await withBackup(input, use, { refusal: (key, doubt) => refuseLatest(input, key, doubt) });
   },
 };
+
+/** The `--wait` of kubectl openbao takes no value, so a backup may follow it by mistake. */
+function timeoutOf(wait: string | boolean | undefined): number {
+  try {
+    return parseDuration(typeof wait === 'string' ? wait : DEFAULT_WAIT, '--wait');
+  } catch (error) {
+    const failure = asFailure(error);
+    throw failure.with({ hint: sentences(failure.hintWords, 'If it is a backup, name it with --backup.') });
+  }
+}
 
 /** Where the cluster's backups go. Without `--cluster`, that is where the restored backup is. A file needs no store. */
 async function destinationOf(
@@ -146,12 +156,6 @@ async function destinationOf(
   return location === undefined ? repository.live : repository.live.at(location);
 }
 
-/** It names the servers, since the shell that it is pasted into may have the variables of others. */
-function undoCommand(key: string, { flags }: CommandInput, addresses: readonly string[]): string {
-  const words = flagWords({ ...flags, address: addresses.join() });
-  return `backup-executor restore ${[shellWord(key), ...words].join(' ')}`;
-}
-
 /** What the settings say about the servers. */
 function statedBy({
   test,
@@ -160,37 +164,20 @@ function statedBy({
   acceptedBackup,
 }: Settings): Pick<Tracking, 'isTest' | 'takesOver' | 'origin' | 'accepted'> {
   if (test === true && takeOver === true) {
-    throw new Failure('config', '--test and --take-over contradict each other', {
+    throw new Failure('config', words`${flag('test')} and ${flag('take-over')} contradict each other`, {
       hint: "Give --take-over if these servers are the cluster's from now on, and --test if they are not.",
     });
   }
   return { isTest: test === true, takesOver: takeOver === true, origin, accepted: acceptedBackup };
 }
 
-/** The flags are repeated only if they lead to the cluster's own store as it is now. */
-function nextSteps(
-  { flags = {}, options, settings }: CommandInput,
-  { backup }: RestorePlan,
-  hasTakenOver: boolean,
-): string[] {
-  if (settings.test === true) return [];
-  const isOwnStore = backup.manifest !== undefined && backup.manifest.firstStored === undefined;
-  const words = isOwnStore && options.asOf === undefined ? flagWords({ ...flags, takeOver: undefined }) : [];
-  return [
-    `  next: back up, so that latest has this data: ${['backup-executor backup', ...words].join(' ')}`,
-    ...(hasTakenOver
-      ? []
-      : ['  If that backup holds retention, accept it: this restore has not taken over.']),
-  ];
-}
-
-function warningsOf(plan: RestorePlan, { cluster }: RestoreInput): string[] {
+function warningsOf(plan: RestorePlan, { cluster }: RestoreInput): Words[] {
   const warnings = [
     toleratedWarning(plan.archive),
     rootKeyWarning(plan.archive),
     cloneWarning(plan, cluster.addresses),
   ];
-  return warnings.filter((warning) => warning !== undefined).map((warning) => `warning: ${warning}`);
+  return warnings.filter((each) => each !== undefined).map(warning);
 }
 
 function undoOf({ options, settings }: CommandInput): string {
@@ -207,12 +194,15 @@ async function dryRun(input: CommandInput, restore: RestoreInput, plan: RestoreP
   const verified = { key: backup.key, sealKeyId: archive.sealKeyId, rootSealKeyId: rootSealKeyOf(archive) };
   return {
     data: { dryRun: true, verified, target, steps: plan.steps.kinds },
-    text: [
-      describePlan(plan, undoOf(input), input.now()),
-      ...warningsOf(plan, restore),
-      '',
-      'Dry run: nothing was restored. The backup has passed the checks, but OpenBao checks the seal key only when it receives the backup.',
-    ].join('\n'),
+    text: joinWords(
+      [
+        describePlan(plan, undoOf(input), input.now()),
+        ...warningsOf(plan, restore),
+        '',
+        'Dry run: nothing was restored. The backup has passed the checks, but OpenBao checks the seal key only when it receives the backup.',
+      ],
+      '\n',
+    ),
   };
 }
 
@@ -221,7 +211,7 @@ function askAndBackUp(
   restore: RestoreInput,
   destination: Repository | undefined,
 ): Promise<string | undefined> {
-  const { settings, options, version, now, log: log, signal } = input;
+  const { settings, options, version, now, log, signal } = input;
   const ask = (question: Question): Promise<void> => confirm(question, process, signal);
   // No retention follows: it might delete the backup that is to be restored.
   const backUp = async (): Promise<string> => {
@@ -240,7 +230,7 @@ function askAndBackUp(
   return obtainConsent({
     ask: options.yes === true ? undefined : ask,
     backUp: options.skipBackup === true ? undefined : backUp,
-    log: log,
+    log,
     signal,
   });
 }
@@ -265,17 +255,25 @@ function resultOf(
   };
   return {
     data: { restored },
-    text: [
-      `Restored: ${key}`,
-      ...describeServers(cluster),
-      ...(proven
-        ? []
-        : ['  note: could not confirm that the cluster has the data of the backup; read a secret to check']),
-      ...(rootSealKeyId === undefined
-        ? []
-        : [`  note: every server needs seal key ${JSON.stringify(rootSealKeyId)} at its next start`]),
-      ...(undo === undefined ? [] : [`  to undo: ${undo}`]),
-    ].join('\n'),
+    text: joinWords(
+      [
+        words`${toned('good', 'Restored:')} ${key}`,
+        ...describeServers(cluster),
+        ...(proven
+          ? []
+          : [
+              note(
+                'could not confirm that the cluster has the data of the backup; read a secret to check',
+                '  ',
+              ),
+            ]),
+        ...(rootSealKeyId === undefined
+          ? []
+          : [note(`every server needs seal key ${JSON.stringify(rootSealKeyId)} at its next start`, '  ')]),
+        ...(undo === undefined ? [] : [`  to undo: ${undo}`]),
+      ],
+      '\n',
+    ),
   };
 }
 

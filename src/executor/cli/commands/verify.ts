@@ -1,8 +1,14 @@
 import { toleratedWarning } from '../../../archive/archive.ts';
 import { formatBytes } from '../../../base/units.ts';
+import { joinWords, note, toned, words, type Words } from '../../../base/words.ts';
+import { Failure } from '../../../base/failure.ts';
+import { LATEST } from '../../repository/select.ts';
+import { verifyAll } from '../../operations/verify/all.ts';
+import { backupLines } from '../backup-lines.ts';
+import { problemOf } from '../../../archive/backup-names.ts';
 import { requireDescribed } from '../../../archive/manifest.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { factsOf } from '../backup-source.ts';
+import { factsOf, openSource } from '../backup-source.ts';
 import {
   LOCATION_SETTINGS,
   STORE_SETTINGS,
@@ -12,9 +18,8 @@ import {
 } from '../command.ts';
 import { readBackupSide } from '../../inspect/snapshot-facts.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../../operations/check/root-key.ts';
-import { verifyStored } from '../../operations/verify/stored.ts';
+import { isFailed, verifyStored, type Verdict } from '../../operations/verify/stored.ts';
 import { reportingUnused } from '../unused-location.ts';
-import { verifyEvery } from '../verify-every.ts';
 import { withBackup } from '../with-backup.ts';
 
 /** `verify`: reads a stored backup to its end and verifies it again. */
@@ -70,12 +75,50 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
     };
     return {
       data: { verified: { key, bytes, sha256, raftIndex: raft.index, sealKeyId, rootSealKeyId, ...made } },
-      brief: warnings.map((warning) => `note: ${warning}`).join('\n'),
-      text: [
-        `Verified: ${key}`,
-        `  ${formatBytes(bytes)}, sha256 ${sha256}, raft index ${raft.index}`,
-        ...warnings.map((warning) => `  note: ${warning}`),
-      ].join('\n'),
+      brief: joinWords(
+        warnings.map((warning) => note(warning)),
+        '\n',
+      ),
+      text: joinWords(
+        [
+          words`${toned('good', 'Verified:')} ${key}`,
+          `  ${formatBytes(bytes)}, sha256 ${sha256}, raft index ${raft.index}`,
+          ...warnings.map((warning) => note(warning, '  ')),
+        ],
+        '\n',
+      ),
     };
   });
+}
+
+const LABELS: Readonly<Record<Verdict['result'], Words>> = {
+  verified: toned('good', 'ok     '),
+  damaged: toned('bad', 'FAILED '),
+  unreadable: toned('bad', 'FAILED '),
+  archived: 'skipped',
+  gone: 'skipped',
+};
+
+/** `verify --all`: one line for each backup, and an error if one cannot be restored. */
+async function verifyEvery(input: CommandInput): Promise<CommandResult> {
+  const { argument, options, now } = input;
+  const refusal = new Failure('config', '--all verifies every backup, but one is selected too', {
+    hint: 'Remove --all, or the backup, --before and --without-manifest.',
+  });
+  if (argument !== LATEST || options.before !== undefined || options.withoutManifest === true) throw refusal;
+  await using source = await openSource(input);
+  if (source.repository === undefined) throw refusal;
+  const { verdicts, failure } = await verifyAll(source.repository, now(), input);
+  const verified = verdicts.filter(({ result }) => result === 'verified').length;
+  const line = backupLines(input.isTerminal);
+  const lineOf = ({ key, result, failure: cause }: Verdict): Words =>
+    line(LABELS[result], key, cause && problemOf(cause, key));
+  return {
+    data: {
+      results: verdicts.map(({ key, result, failure }) => ({ key, result, message: failure?.words })),
+    },
+    brief: joinWords(verdicts.filter(isFailed).map(lineOf), '\n'),
+    text: joinWords([...verdicts.map(lineOf), `Verified ${verified} of ${verdicts.length} backups.`], '\n'),
+    ...(failure !== undefined && { failure }),
+  };
 }

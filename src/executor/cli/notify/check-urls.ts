@@ -1,5 +1,6 @@
 import { NOTIFY_VARIABLES, type NotifyingCommand } from '../../../api/notify.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
+import { byPlace, words } from '../../../base/words.ts';
 import { findingOf, runCheck, type Finding } from '../../operations/check/finding.ts';
 import { testFailure, type NotifiedRun } from './message.ts';
 import { deliver, urlFailure, urlsOf } from './notify.ts';
@@ -24,15 +25,15 @@ export async function checkUrls(
   if (!sendsTest) return findings;
   const tested = COMMANDS.filter((command) => urlsOf(command, env).failure !== '');
   if (tested.length === 0) {
-    const hint = 'Set BACKUP_FAILURE_URL (failureUrl in spec.backup.notifySecretRef).';
+    const hint = words`Set ${byPlace({ kubernetes: 'failureUrl in spec.backup.notifySecretRef', machine: 'BACKUP_FAILURE_URL' })}.`;
     findings.push(...findingOf(TEST, new Failure('config', 'no URL for failures is set', { hint })));
   }
   for (const command of tested) {
     const variable = NOTIFY_VARIABLES[command].failure;
     const test = async (): Promise<string> => {
       await deliver(command, testFailure(command, settings), env).catch((error: unknown) => {
-        const { message, hint } = asFailure(error);
-        throw new Failure('config', `${variable} did not take it: ${message}`, { hint });
+        const { words: cause, hintWords: hint } = asFailure(error);
+        throw new Failure('config', words`${variable} did not take it: ${cause}`, { hint });
       });
       return `${variable} has taken a test failure: see that it has reached a person`;
     };

@@ -11,6 +11,8 @@ export interface NotifiedRun {
   readonly env: NodeJS.ProcessEnv;
   /** Whether its command line marks it as scheduled. */
   readonly scheduled: boolean;
+  /** Whether it was about an older backup than the latest, or about the past of the bucket. */
+  readonly isOfOlder?: boolean;
   /** Milliseconds that it took. */
   readonly took: number;
 }

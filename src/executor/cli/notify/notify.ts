@@ -5,31 +5,29 @@ import {
   type RunStatus,
 } from '../../../api/notify.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
+import { warning, words, type Words } from '../../../base/words.ts';
+import { sentences } from '../../../archive/backup-names.ts';
 import { describeRun, isScheduled, wasCancelled, type Message, type NotifiedRun } from './message.ts';
 import { isAmbiguous, parseUrl, requestFor } from './request.ts';
 import { send, TIMING, type Timing } from './send.ts';
 
 /**
  * Reports a run to its URL for success or failure. It never throws, and never logs a URL.
- * @returns lines for the log, if there is something to know
+ * @returns lines for the log
  */
-export async function notify(
-  command: NotifyingCommand,
-  run: NotifiedRun,
-  timing = TIMING,
-): Promise<string | undefined> {
+export async function notify(command: NotifyingCommand, run: NotifiedRun, timing = TIMING): Promise<Words[]> {
   const { env } = run;
   const urls = urlsOf(command, env);
   if (!urls.success && !urls.failure) return withoutUrls(env);
-  if (wasCancelled(run)) return undefined;
+  if (wasCancelled(run)) return [];
   const message = describeRun(run);
   // A good run is the time to learn that a bad one would reach nobody.
   const problem = message.status === 'success' ? urlFailure(command, 'failure', env)?.failure : undefined;
   const lines = [
     await report(command, run, message, timing),
-    problem && `warning: ${problem.message}. ${problem.hint ?? ''}`.trim(),
+    problem && warning(sentences(words`${problem.words}.`, problem.hintWords)),
   ];
-  return lines.filter(Boolean).join('\n') || undefined;
+  return lines.filter((line) => line !== undefined);
 }
 
 async function report(
@@ -37,22 +35,24 @@ async function report(
   run: NotifiedRun,
   message: Message,
   timing: Timing,
-): Promise<string | undefined> {
+): Promise<Words | undefined> {
   const { status } = message;
   const variable = NOTIFY_VARIABLES[command][status];
   if (!urlsOf(command, run.env)[status]) return undefined;
   // A manual run must not hide that the schedule has stopped.
   if (status === 'success' && !isScheduled(run))
     return `${variable} was not called: only scheduled runs report success`;
+  if (status === 'success' && run.scheduled && run.isOfOlder === true)
+    return warning(`${variable} was not called: this run shows nothing about the latest backup`);
   try {
     await deliver(command, message, run.env, timing);
     const doubt = urlFailure(command, status, run.env)?.failure;
     return doubt === undefined
       ? `reported the ${status} to ${variable}`
-      : `warning: the failure was sent, but ${doubt.message}`;
+      : warning(words`the failure was sent, but ${doubt.words}`);
   } catch (error) {
-    const { message: cause, hint = '' } = asFailure(error);
-    return `warning: the ${status} was not reported to ${variable}: ${cause}. ${hint}`.trim();
+    const { words: cause, hintWords } = asFailure(error);
+    return warning(sentences(words`the ${status} was not reported to ${variable}: ${cause}.`, hintWords));
   }
 }
 
@@ -82,9 +82,9 @@ export function urlFailure(
     const url = parseUrl(urls[status], status, urls.success);
     if (status === 'success' || !isAmbiguous(url, urls.success)) return undefined;
   } catch (error) {
-    const { message, hint } = asFailure(error);
+    const { words: cause, hintWords: hint } = asFailure(error);
     return {
-      failure: new Failure('config', `${variable} is never called: ${message}`, { hint }),
+      failure: new Failure('config', words`${variable} is never called: ${cause}`, { hint }),
       isDoubt: false,
     };
   }
@@ -99,7 +99,11 @@ export function urlsOf(command: NotifyingCommand, env: NodeJS.ProcessEnv): Recor
   return { success: env[success]?.trim() ?? '', failure: env[failure]?.trim() ?? '' };
 }
 
-function withoutUrls(env: NodeJS.ProcessEnv): string | undefined {
-  if (!env[CRON_JOB_VARIABLE]) return undefined;
-  return 'warning: the run was not reported: the Secret in notifySecretRef does not exist, or has neither successUrl nor failureUrl';
+function withoutUrls(env: NodeJS.ProcessEnv): Words[] {
+  if (!env[CRON_JOB_VARIABLE]) return [];
+  return [
+    warning(
+      'the run was not reported: the Secret in notifySecretRef does not exist, or has neither successUrl nor failureUrl',
+    ),
+  ];
 }

@@ -3,6 +3,7 @@ import https from 'node:https';
 import { Failure } from '../../../base/failure.ts';
 import { retry, withTimeout } from '../../../base/time.ts';
 import { formatDuration } from '../../../base/units.ts';
+import { byPlace, words } from '../../../base/words.ts';
 import { connectionProblem } from '../../../stores/common/proxy.ts';
 import { Transport } from '../../../stores/common/transport.ts';
 import type { ReceiverRequest } from './request.ts';
@@ -16,8 +17,7 @@ export interface Timing {
 /** Three attempts take less than 20 s, which fits the 30 s that a pod has after SIGTERM. */
 export const TIMING: Timing = { timeout: 5_000, firstDelay: 1_000 };
 
-const EGRESS_HINT =
-  'Check that egress to it is allowed (with profile Hardened, in spec.network.allow.notify).';
+const EGRESS_HINT = words`Check that egress to it is allowed${byPlace({ kubernetes: ' (with profile Hardened, in spec.network.allow.notify)' })}.`;
 
 /**
  * Sends a request, and retries twice after a transient error. Redirects are not followed: their target is not the user's choice.

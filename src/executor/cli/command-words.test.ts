@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { flagWords } from './flag-words.ts';
+import { flagWords } from './command-words.ts';
 
 test('flags are repeated for a shell, without passwords', () => {
   const flags = {
