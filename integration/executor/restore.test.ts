@@ -51,7 +51,9 @@ test('a restore that does not settle is recorded, says how to undo it, and later
   const run = await harness.run(['restore', '--yes', '--wait=8s'], { token, addresses, typed: [] });
   const saved = (await keys()).find((key) => key.endsWith('.snap') && key.includes('pre-restore'));
   expect(run.exitCode).toBe(42);
-  expect(run.stdout).toContain(`its data is replaced. To undo: backup-executor restore ${saved}`);
+  expect(run.stdout).toContain(
+    `its data is replaced. To undo: backup-executor restore ${shortId(saved ?? '')}`,
+  );
   for (let more = 0; more < 3; more += 1) await harness.run(['backup', '--kind=pre-restore']);
   expect(await harness.run(['backup', '--max-count=1'])).toMatchObject({ exitCode: 0 });
   expect(await keys()).toEqual(
@@ -87,9 +89,7 @@ test('a restore with an unknown outcome says how to undo it', async () => {
   const token = await openbao().adminToken();
   const run = await harness.run(['restore', '--yes'], { token, addresses: [proxy.address], typed: [] });
   expect(run.exitCode).toBe(15);
-  expect(run.stdout).toMatch(
-    /may have applied the snapshot\. To undo: backup-executor restore \S+pre-restore/,
-  );
+  expect(run.stdout).toMatch(/may have applied the snapshot\. To undo: backup-executor restore [a-z]{8} /);
 });
 
 test('a backup of a newer OpenBao is refused before anything is sent', async () => {
@@ -186,7 +186,7 @@ test('a restore on a terminal backs up first, and names exactly the standbys tha
   }
   const [saved] = (await harness.objects()).filter(({ key }) => key.includes('pre-restore'));
   expect(report?.restored).toMatchObject({ standbysToRestart: stale, preRestoreBackup: saved?.key });
-  expect(stdout).toContain(`to undo: backup-executor restore ${saved?.key}`);
+  expect(stdout).toContain(`to undo: backup-executor restore ${shortId(saved?.key ?? '')}`);
   expect(/to undo: .*/.exec(stdout)?.[0]).toContain(`--address=${three.addresses.join()}`);
   expect(stdout.includes('unsealed and up to date')).toBe(stale.length === 0);
   expect(stdout.includes('Restart these standbys')).toBe(stale.length > 0);

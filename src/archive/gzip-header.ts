@@ -50,6 +50,7 @@ function notGzip(bytes: Buffer): Failure {
   if (!/^[\x20-\x7e]+$/.test(text)) {
     return invalidSnapshot(`is not gzip data: it begins with the bytes ${bytes.toString('hex', 0, 4)}`);
   }
-  const hint = 'The response came from another service, such as a proxy or a login page. Check the address.';
+  const hint =
+    'Check the file or the address: a proxy or a login page may have responded in place of OpenBao.';
   return invalidSnapshot(`is not gzip data: it begins with "${text}"`, hint);
 }
