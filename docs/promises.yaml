@@ -81,7 +81,7 @@ DRILL-2: A deleted folder comes back with one command, and what was written sinc
 DRILL-3: A disabled KV engine comes back with one command, with its secrets and its configuration.
 DRILL-4: A member whose volume is lost gets a new one, and all the data, with the command that status prints.
 DRILL-5: kubectl openbao rescue brings a cluster without a quorum back to Ready, with the survivor's last write.
-DRILL-6: After the loss of the namespace, one command brings back data, administrator and backups.
+DRILL-6: After the loss of the namespace, the manifests and one command bring back data, administrator and backups.
 DRILL-7: In a Kubernetes cluster with another issuer, signing key and CA, three commands bring back data, administrators and backups.
 DRILL-8: When the bucket is emptied, status prints the command that makes a new backup, and that backup has the secrets.
 DRILL-9: When the provider is gone, backups go to a new bucket as soon as the manifest names it.

@@ -120,7 +120,7 @@ async function emptyBucket(): Promise<void> {
 
 /** Lets the machine reach MinIO on a port of its own. */
 async function forwardStore(): Promise<void> {
-  const { hostname, port } = new URL(minio().addressForContainers ?? '');
+  const { hostname, port } = new URL(`http://${minio().addressForContainers ?? ''}`);
   const forward = `net.createServer((one) => stream.pipeline(one, net.connect(${port}, '${hostname}'), one, () => {}))
     .listen(${STORE_PORT}, 'localhost')`;
   await machine().run(['sh', '-c', '"$0" --eval "$1" >/dev/null 2>&1 &', pinnedNode(), forward]);

@@ -30,7 +30,7 @@ export class MinioServer extends S3Server {
   /** The role for web identities, which may do everything. MinIO derives its name from the audience. */
   readonly roleArn = `arn:minio:iam:::role/${createHash('sha1').update(STS_AUDIENCE).digest('base64url')}`;
 
-  /** Its address for other containers, if {@link start} has started it. */
+  /** Its `host:port` for other containers, if {@link start} has started it. */
   readonly addressForContainers: string | undefined;
 
   /** Wraps a running server. */
@@ -74,7 +74,7 @@ export class MinioServer extends S3Server {
       .start();
     resources.use(started);
     const address = publishedAddress(started, PORT, tls);
-    const inside = `http${tls ? 's' : ''}://${started.getIpAddress('bridge')}:${PORT}`;
+    const inside = `${started.getIpAddress('bridge')}:${PORT}`;
     return new MinioServer({ address, ca: ca?.pem, resource: resources.move() }, inside);
   }
 
