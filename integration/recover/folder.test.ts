@@ -115,7 +115,7 @@ async function recover(
     {
       process: { stdin, stderr, env: {} } as unknown as NodeJS.Process,
       signal,
-      log: (line) => lines.push(line),
+      log: (line) => lines.push(String(line)),
     },
   ).catch((error: unknown) => ({ report: undefined, failure: asFailure(error) }));
   if (failure !== undefined) lines.push(sentence(failure));

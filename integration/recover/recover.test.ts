@@ -218,7 +218,7 @@ async function plugin(
     server,
     { runExecutor },
     { path, yes: true, ...options },
-    { process, signal, log: (line) => lines.push(line) },
+    { process, signal, log: (line) => lines.push(String(line)) },
   ).catch((error: unknown) =>
     lines.push(
       sentence({ code: (error as Failure).code, hint: (error as Failure).hint, message: messageOf(error) }),

@@ -3,6 +3,7 @@ import { Failure } from '../base/failure.ts';
 import { requireNewFile } from '../base/new-file.ts';
 import { writePrivateFile } from '../base/private-file.ts';
 import { confirm, type Terminal } from '../base/prompt.ts';
+import { warning, words, type Words } from '../base/words.ts';
 import {
   countOf,
   describeEnd,
@@ -44,7 +45,7 @@ export interface FolderFlags extends Consent {
 /** Where a recovery reports and asks. */
 export interface FolderTerminal {
   readonly process: Terminal;
-  readonly log: (line: string) => void;
+  readonly log: (line: Words) => void;
   readonly signal: AbortSignal;
 }
 
@@ -113,7 +114,7 @@ export async function recoverFolder(
   log(['', server.description, ...describePlan(folder, plan, maySee)].join('\n'));
   if (plan.secrets.some(overwrites)) requireConsentToOverwrite(server, flags);
   const warn = (): void =>
-    allWarnings(folder, plan, namesFromBackup(plan), maySee).forEach((line) => log(`warning: ${line}`));
+    allWarnings(folder, plan, namesFromBackup(plan), maySee).forEach((line) => log(warning(line)));
   const wanted = plan.secrets.filter(({ willWrite }) => willWrite).length;
   await confirmPlan(wanted, flags, terminal, warn);
   const writes = wanted === 0 ? undefined : await writeFolder(session, plan, log);
@@ -123,7 +124,7 @@ export async function recoverFolder(
     planFailure(folder, plan, maySee) ??
     (wanted === 0 ? elsewhereNotice(folder, plan, await checkReplaced(session, searchIn, log)) : undefined);
   log(`${folder.path}: ${describeResult(plan, wanted, written)}`);
-  for (const line of leftovers(plan, writes, maySee)) log(`warning: ${line}`);
+  for (const line of leftovers(plan, writes, maySee)) log(warning(line));
   warn();
   log(describeEnd(folder, folder.path, namesFromBackup(plan).length - (wanted - written)));
   return {
@@ -176,7 +177,7 @@ export function saveFolder(
   log(`\n${file}: has the values of ${countOf(secrets.length)}, without their metadata`);
   const gaps = gapsOf(folder, () => true);
   const names = secrets.map(({ name }) => name);
-  for (const line of allWarnings(folder, gaps, names, maySee)) log(`warning: ${line}`);
+  for (const line of allWarnings(folder, gaps, names, maySee)) log(warning(line));
   log(describeEnd(folder, file, secrets.length));
   return {
     report: { ...reportOf(folder, gaps.older), written: secrets.length, left: 0 },
@@ -250,11 +251,8 @@ function writeFailure(
 ): Failure | undefined {
   const cause = writes?.stopped ?? writes?.failed.values().next().value;
   if (writes === undefined || cause === undefined) return undefined;
-  const message = `${path}: ${wanted - writes.written.length} of ${countOf(wanted)} not written: ${cause.message}`;
-  return new Failure(cause.code, message, {
-    cause,
-    hint: cause.hint ?? 'The same command writes what is left.',
-  });
+  const message = words`${path}: ${wanted - writes.written.length} of ${countOf(wanted)} not written: ${cause.words}`;
+  return cause.with({ message, cause, hint: cause.hintWords ?? 'The same command writes what is left.' });
 }
 
 /** The live server has later values of these than the backup, so `--overwrite` is the second choice. */

@@ -1,5 +1,6 @@
 import type { Found } from '../api/recovered-folder.ts';
 import { asFailure } from '../base/failure.ts';
+import { warning, type Words } from '../base/words.ts';
 import { readFolderAccess } from './live/folder-access.ts';
 import { findLost, type FolderSession } from './live/folder-plan.ts';
 
@@ -13,7 +14,7 @@ export type ReplacedSecrets = number | 'unknown';
 export async function checkReplaced(
   session: FolderSession,
   searchIn: SearchIn,
-  log: (line: string) => void,
+  log: (line: Words) => void,
 ): Promise<ReplacedSecrets> {
   const { live, permissions, folder } = session;
   if (folder.replaced === undefined) return 0;
@@ -31,7 +32,7 @@ export async function checkReplaced(
     const { code } = asFailure(error);
     if (code === 'interrupted' || live.signal.aborted) throw error;
     // The message could have names that the token may not list.
-    log(`warning: ${folder.replaced} could not be checked (${code})`);
+    log(warning(`${folder.replaced} could not be checked (${code})`));
     return 'unknown';
   }
 }
