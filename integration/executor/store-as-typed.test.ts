@@ -44,8 +44,8 @@ describe('a credentials Secret', () => {
   });
 
   test.each<[Record<string, string>, number, RegExp]>([
-    [{ accessKeyId: '"test-root"' }, 21, /Quotes in --credentials-dir become part of it/],
-    [{ secretAccessKey: '"test-root-secret"' }, 21, /Quotes in --credentials-dir become part of it/],
+    [{ accessKeyId: '"test-root"' }, 21, /Quotes in BACKUP_CREDENTIALS_DIR become part of it/],
+    [{ secretAccessKey: '"test-root-secret"' }, 21, /Quotes in BACKUP_CREDENTIALS_DIR become part of it/],
     [
       { accessKeyId: 'test\u200B-root' },
       2,
@@ -67,7 +67,7 @@ describe('an endpoint', () => {
     const run = await list({ endpoint: `${server().address}/${bucket}` }, {}, bucket);
     expect(run).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining(`Write endpoint: ${server().address}.`),
+      stderr: expect.stringContaining(`Set BACKUP_ENDPOINT to ${server().address}.`),
     });
   });
 
@@ -76,7 +76,7 @@ describe('an endpoint', () => {
     const endpoint = server().address.replace('127.0.0.1', `${bucket}.minio.test`);
     expect(await list({ endpoint }, {}, bucket)).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining('Remove the bucket from --endpoint'),
+      stderr: expect.stringContaining('Remove the bucket from BACKUP_ENDPOINT'),
     });
   });
 

@@ -31,7 +31,7 @@ export class NeedsUnsealKeys extends Failure {
 
   constructor(key: string, threshold: number) {
     super('config', `${key}: has a Shamir seal, and opens only with ${threshold} of its unseal keys`, {
-      hint: `Add ${FLAG}, or run the command in a terminal and enter them.`,
+      hint: words`Add ${FLAG}, or run the command in a terminal and enter them.`,
     });
     this.threshold = threshold;
   }

@@ -1,3 +1,4 @@
+import { tmpdir } from 'node:os';
 import { expect, test } from '@jest/globals';
 import { readNamedFile } from './named-file.ts';
 
@@ -25,3 +26,9 @@ test.each(['/missing/var/run/secrets/kubernetes/serviceaccount/token', 'my keys/
     expect(() => readNamedFile(path, '--file', 'any')).toThrow(`--file: cannot read ${path} (ENOENT)`);
   },
 );
+
+test('a folder in place of a file is called one', () => {
+  expect(() => readNamedFile(tmpdir(), '--file', 'any')).toThrow(
+    expect.objectContaining({ hint: 'That is a folder: name the file in it.' }),
+  );
+});

@@ -59,6 +59,12 @@ function readStart(path: string, length: number): Buffer {
   }
 }
 
+/** The fix for a file that cannot be read, by the code of the operating system. */
+const READ_HINTS: Readonly<Record<string, string>> = {
+  EISDIR: 'That is a folder: name the file in it.',
+  EACCES: 'Let the user that this process runs as read it.',
+};
+
 /**
  * The text of a configuration file that a setting names.
  * @throws {Failure} as {@link readNamedFile}, and if it is too large
@@ -84,6 +90,7 @@ export function readNamedFile(
     if (error instanceof Failure) throw error.with({ message: words`${name}: ${error.words}` });
     const { code = 'error' } = error as NodeJS.ErrnoException;
     throw new Failure('config', words`${name}: cannot read ${withoutToken(path)} (${code})`, {
+      hint: READ_HINTS[code],
       cause: error,
     });
   }

@@ -1,3 +1,5 @@
+import { Failure } from './failure.ts';
+
 /** A path without slashes at its ends. (One expression for both ends would take hours for a malicious path.) */
 export function trimSlashes(path: string): string {
   let [start, end] = [0, path.length];
@@ -14,4 +16,17 @@ export function folderOf(key: string): string {
 /** Orders objects or backups by their keys. */
 export function byKey(a: { readonly key: string }, b: { readonly key: string }): number {
   return a.key < b.key ? -1 : 1;
+}
+
+/**
+ * Refuses a path of OpenBao that a URL cannot carry unchanged. Escaping does not help with `.` and `..`: URL parsers resolve them
+ * anyway, so the request would reach another path than the one that was checked.
+ * @throws {Failure} `config`
+ */
+export function requirePlainPath(path: string): void {
+  if (path.split('/').some((segment) => segment === '.' || segment === '..')) {
+    throw new Failure('config', `${path}: a path of OpenBao must not have the segment . or ..`, {
+      hint: 'Write the full path without them.',
+    });
+  }
 }

@@ -4,7 +4,7 @@ import https from 'node:https';
 import net from 'node:net';
 import tls from 'node:tls';
 import { Failure } from '../base/failure.ts';
-import { requirePlainPath } from '../base/api-path.ts';
+import { requirePlainPath } from '../base/paths.ts';
 import { withoutPassword } from '../base/urls.ts';
 import { endpointOf, requestBase, type RequestBase, type Route } from './route.ts';
 import { tlsOptionsFor } from './tls.ts';

@@ -1,8 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { Failure } from '../base/failure.ts';
-import { findLeader, noLeader } from './leader.ts';
+import { findLeader } from './leader.ts';
+import { noLeader } from './no-leader.ts';
 import type { ServerState } from './state.ts';
 import { ReplayServer } from './testing/replay-server.ts';
+import { BAD_CERTIFICATE } from './tls.ts';
 
 const sealed: ServerState = { address: 'https://a', role: 'sealed', description: 'is sealed' };
 const away: ServerState = {
@@ -28,6 +30,12 @@ test('an error that all addresses have is shown once', () => {
   expect(noLeader(['https://a', 'https://b'], [{ ...away, address: 'https://a' }, away]).message).toBe(
     'https://a, https://b: connection refused',
   );
+});
+
+test('a reason is kept only if all servers fail for it', () => {
+  const failure = new Failure('server-unreachable', 'https://b: expired', { reason: BAD_CERTIFICATE });
+  expect(noLeader(['https://b'], [{ ...away, failure }]).reason).toBe(BAD_CERTIFICATE);
+  expect(noLeader(['https://b'], [{ ...away, failure }, away]).reason).toBeUndefined();
 });
 
 test('the nearest to an active server gives the code', () => {

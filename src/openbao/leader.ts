@@ -3,13 +3,12 @@ import { isIP } from 'node:net';
 import { Failure, type FailureCode } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import { sleep } from '../base/time.ts';
-import { byPlace, flag, joinWords, words, type Words } from '../base/words.ts';
 import { connectionLost } from './connection.ts';
+import { noLeader, severalLeaders } from './no-leader.ts';
 import { leadershipSchema, OpenBaoNode, type ClusterAccess, type Leadership } from './node.ts';
 import { withinQuota } from './rate-limit.ts';
 import { socketPathOf } from './route.ts';
 import { LEADER, type Role } from './role.ts';
-import { severalLeaders } from './several-leaders.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
 import { readState, type ServerState } from './state.ts';
 import type { SnapshotConnection } from './snapshot-connection.ts';
@@ -47,12 +46,12 @@ export async function findLeader(cluster: ClusterAccess, search: LeaderSearch): 
     search.signal.throwIfAborted();
     const failure = conflict ?? noLeader(cluster.addresses, states, cluster.hints);
     // A deposed leader needs a few seconds to notice it.
-    if (!mayPass(failure, conflict) || performance.now() > end) throw failure;
+    if (!isTemporary(failure, conflict) || performance.now() > end) throw failure;
     await sleep(POLL_INTERVAL, search.signal);
   }
 }
 
-/** @returns -1 if none will do */
+/** The index of the server to use; -1 if there is none. */
 function chooseServer(states: readonly ServerState[], { orStandby }: LeaderSearch): number {
   const active = states.findIndex(({ role }) => role === 'active');
   const clusters = new Set(states.flatMap(({ clusterId }) => clusterId ?? []));
@@ -64,7 +63,7 @@ function conflictIn(states: readonly ServerState[], { mustBeOnly }: LeaderSearch
   return mustBeOnly === true ? severalLeaders(states) : undefined;
 }
 
-function mayPass(failure: Failure, conflict: Failure | undefined): boolean {
+function isTemporary(failure: Failure, conflict: Failure | undefined): boolean {
   return conflict !== undefined || failure.code === 'no-leader';
 }
 
@@ -233,7 +232,7 @@ function isAddress(host: string): boolean {
   return isIP(host.replace(/^\[|\]$/g, '')) !== 0;
 }
 
-/** Addresses of one family only, since a server that has both would be counted twice. None when that is not to be known. */
+/** Addresses of one family only, since a server that has both would be counted twice. Empty if the name does not resolve. */
 async function ipsOf(host: string): Promise<string[]> {
   if (isAddress(host)) return [];
   try {
@@ -243,59 +242,4 @@ async function ipsOf(host: string): Promise<string[]> {
   } catch {
     return []; // The request to it will fail as well, and report why.
   }
-}
-
-/** Why there is no active server among these. */
-export function noLeader(
-  given: readonly string[],
-  states: readonly ServerState[],
-  hints: ClusterAccess['hints'] = {},
-): Failure {
-  const { code, hint: fix } = diagnose(given, states);
-  const sentences = [fix, hints[code]].flatMap((each) => each || []);
-  return new Failure(code, describeStates(states), { hint: joinWords(sentences, ' ') || undefined });
-}
-
-/** One line for each server; only one if all fail in the same way, as without their CA. */
-function describeStates(states: readonly ServerState[]): string {
-  const [first, ...others] = states;
-  const isAlike = others.every(
-    ({ role, description }) => role === 'unknown' && description === first?.description,
-  );
-  if (first !== undefined && isAlike)
-    return `${states.map(({ address }) => address).join(', ')}: ${first.description}`;
-  const lines = states.map(({ address, description }) => `${address}: ${description}`);
-  return ['none of these addresses is the leader', ...lines].join('\n  ');
-}
-
-function diagnose(
-  given: readonly string[],
-  states: readonly ServerState[],
-): { code: FailureCode; hint?: Words | undefined } {
-  const standbys = states.filter(({ role }) => role === 'standby');
-  if (standbys.length > 0) return { code: 'no-leader', hint: whereToLook(given, standbys) };
-  if (states.some(({ role }) => role === 'sealed')) {
-    return {
-      code: 'server-sealed',
-      hint: 'Unseal it, or check its log for why it does not unseal itself.',
-    };
-  }
-  if (states.some(({ role }) => role === 'uninitialized')) {
-    return {
-      code: 'server-sealed',
-      hint: 'Initialize it only if it is new. If it had data, its volume was lost: recover the volume, or restore a backup.',
-    };
-  }
-  const failures = states.flatMap(({ failure: each }) => each ?? []);
-  // What is wrong with a server that responds will not pass.
-  const failure = failures.find(({ code }) => code === 'config') ?? failures[0];
-  return { code: failure?.code ?? 'server-unreachable', hint: failure?.hintWords };
-}
-
-function whereToLook(given: readonly string[], standbys: readonly ServerState[]): Words {
-  const known = standbys.map(({ leaderAddress }) => leaderAddress).find(Boolean);
-  if (known === undefined || given.some((address) => URL.parse(address)?.host === URL.parse(known)?.host)) {
-    return words`An election is in progress, or the cluster has lost quorum. Check its ${byPlace({ kubernetes: 'pods', machine: 'servers' })}.`;
-  }
-  return words`Add the address of the leader (${flag('address')}). The standbys know it as ${known}.`;
 }

@@ -2,12 +2,13 @@ import type { ClientRequest, OutgoingHttpHeaders } from 'node:http';
 import * as z from 'zod';
 import { Failure, type FailureCode } from '../base/failure.ts';
 import { parseExactJson, parseJson } from '../base/json.ts';
+import { isAboutCertificate } from '../base/network.ts';
 import { withoutPassword } from '../base/urls.ts';
 import type { Words } from '../base/words.ts';
 import { responseTo, Connection, type Call } from './connection.ts';
 import { withinQuota } from './rate-limit.ts';
 import { routeTo, type ClientOptions, type Route } from './route.ts';
-import { connectionProblemOf } from './tls.ts';
+import { BAD_CERTIFICATE, connectionProblemOf } from './tls.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
 import { isNotFound, refused, STATE_PATH, notOpenBao, ServerFailure } from './refusal.ts';
 import { SnapshotConnection } from './snapshot-connection.ts';
@@ -229,11 +230,12 @@ export class OpenBaoNode {
     this.#connection.close();
   }
 
-  /** Names this server in an error of the network. */
+  /** A network error as a failure that names this server. */
   connectionFailure(error: unknown): Failure {
     if (error instanceof Failure) return error;
     const { description, hint } = connectionProblemOf(error, this.#route);
-    return new ServerFailure('server-unreachable', this.address, description, { cause: error, hint });
+    const reason = isAboutCertificate(error) ? BAD_CERTIFICATE : undefined;
+    return new ServerFailure('server-unreachable', this.address, description, { cause: error, hint, reason });
   }
 
   async #read<T>(

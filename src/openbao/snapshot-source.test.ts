@@ -75,8 +75,8 @@ async function withCluster(
   const node = new OpenBaoNode(cluster, first.address);
   const limits = { ...DEFAULT_SNAPSHOT_LIMITS, healthSilence: 60_000, stall };
   const request = { cluster, leader: node, clusterId: 'c-1', sealType, token: 't', limits, standbys: true };
-  const log = (line: string): never => {
-    throw new Error(line);
+  const log = (line: unknown): never => {
+    throw new Error(String(line));
   };
   await use(members, () => openSnapshot({ ...request, log }, AbortSignal.timeout(60_000)));
   node.close();

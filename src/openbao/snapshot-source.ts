@@ -1,5 +1,6 @@
 import { Failure } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
+import { words, type Words } from '../base/words.ts';
 import { leadershipOf, nodesOf } from './leader.ts';
 import type { SnapshotLimits } from './limits.ts';
 import type { ClusterAccess, Leadership, OpenBaoNode } from './node.ts';
@@ -31,8 +32,8 @@ export interface SnapshotRequest extends Pick<ReadOptions, 'lastDelivery'> {
   readonly limits: SnapshotLimits;
   /** Whether a standby may give it. */
   readonly standbys: boolean;
-  /** Gets a log line when a standby fails that should have given it. */
-  readonly log: (line: string) => void;
+  /** Gets a log line when the chosen standby fails to send the snapshot. */
+  readonly log: (line: Words) => void;
 }
 
 /** A snapshot on its way, and where it comes from. */
@@ -72,7 +73,7 @@ export async function openSnapshot(request: SnapshotRequest, signal: AbortSignal
     signal.throwIfAborted();
     if (!(error instanceof Failure) || error.code === 'yielded') throw error;
     // Up to 2.4 a standby points to its leader, as one does whose reads are switched off.
-    if (error.code !== 'no-leader') log(`${error.message}; reading from the leader instead`);
+    if (error.code !== 'no-leader') log(words`${error.words}; reading from the leader instead`);
     return await read(leader);
   } finally {
     standby.close();

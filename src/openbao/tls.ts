@@ -37,6 +37,9 @@ export function checkName(name: string, certificate: tls.PeerCertificate): Error
   return names.includes(`dns:*.${parent}`) ? undefined : error;
 }
 
+/** The `reason` of a failure if the certificate of the server is not trusted, has expired, or is for other names. */
+export const BAD_CERTIFICATE = 'bad-certificate';
+
 /** A failed TLS connection that another CA does not fix. */
 export interface TlsProblem {
   /** `name`: the server's certificate is for other names. `client`: ours is missing, unusable or refused. */

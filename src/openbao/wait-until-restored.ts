@@ -1,6 +1,7 @@
 import { Failure } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
+import type { Words } from '../base/words.ts';
 import { readLagging } from './replication.ts';
 import { withNodes } from './leader.ts';
 import type { ClusterAccess } from './node.ts';
@@ -18,7 +19,7 @@ export interface RestoreWait {
   /** Gets a log line whenever the state of a server changes. */
   readonly progress?: (line: string) => void;
   /** What a person has to do before the servers can come back, if that is known. */
-  readonly steps?: { readonly text: string; readonly needsRestart: boolean } | undefined;
+  readonly steps?: { readonly text: Words; readonly needsRestart: boolean } | undefined;
   readonly signal: AbortSignal;
 }
 

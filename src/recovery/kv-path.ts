@@ -1,4 +1,4 @@
-import { requirePlainPath } from '../base/api-path.ts';
+import { requirePlainPath } from '../base/paths.ts';
 import { baoVariable } from '../base/environment.ts';
 import { Failure } from '../base/failure.ts';
 

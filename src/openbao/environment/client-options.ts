@@ -8,6 +8,7 @@ import { readNamedFile } from '../../base/named-file.ts';
 import { trustAlso } from '../../base/network.ts';
 import { filesBelow, readOrSkip, systemCertificates } from '../../base/system-certificates.ts';
 import { urlProblem } from '../../base/urls.ts';
+import { byPlace, flag, words } from '../../base/words.ts';
 import type { ClientCertificate, ClientOptions } from '../route.ts';
 import { tlsProblemOf } from '../tls.ts';
 import { isOn, variableIn, type Variable } from './variables.ts';
@@ -93,7 +94,7 @@ function clientCertificateIn(env: NodeJS.ProcessEnv, given: GivenOptions): Clien
     const half = cert ?? key;
     if (half === undefined) return undefined;
     throw new Failure('config', `${half.name} is set without ${cert ? 'its key' : 'its certificate'}`, {
-      hint: 'Set both BAO_CLIENT_CERT and BAO_CLIENT_KEY, or neither.',
+      hint: words`Set both ${byPlace({ kubernetes: 'BAO_CLIENT_CERT and BAO_CLIENT_KEY', machine: words`${flag('client-cert')} and ${flag('client-key')}` })}, or neither.`,
     });
   }
   const pair = { cert: cert.value, key: key.value };

@@ -104,7 +104,6 @@ export function storeFailure(error: unknown, dialect: Dialect, about: Subject, n
   const { code, description, hint, isFull } = meaning;
   return new (isFull ? StoreFull : Failure)(code, words`${subject}: ${description}`, {
     hint,
-    httpStatus: response?.status,
     cause: error,
   });
 }

@@ -19,3 +19,10 @@ test('an object cannot be mistaken for one that is being written', () => {
   expect(partial).toMatch(/^a\/\.one\.snap\.[0-9a-f]{16}\.partial$/);
   expect(() => folder.pathOf(partial)).toThrow(/cannot be the name/);
 });
+
+test('a file in place of the folder is called one', async () => {
+  await expect(new Folder(process.execPath).requireFolder()).rejects.toMatchObject({
+    code: 'bucket-missing',
+    message: `${process.execPath}: is a file, not a folder`,
+  });
+});

@@ -4,7 +4,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { Failure } from '../../base/failure.ts';
 import { folderOf } from '../../base/paths.ts';
-import { byPlace, words } from '../../base/words.ts';
+import { byPlace, field, words } from '../../base/words.ts';
 import { FULL, MEANINGS, storeFailure, type Meaning } from '../common/failure.ts';
 import { hintOnOwner } from './owner.ts';
 
@@ -59,6 +59,11 @@ export class Folder {
       throw fileFailure(error, this.root);
     });
     if (found?.isDirectory()) return;
+    if (found !== undefined) {
+      throw new Failure('bucket-missing', `${this.root}: is a file, not a folder`, {
+        hint: words`Set ${field('target.bucket')} to the folder for the backups.`,
+      });
+    }
     throw new Failure('bucket-missing', `${this.root}: there is no such folder`, {
       hint: 'Create it, or mount the volume there. It is not created automatically, so that backups never end up on the wrong disk.',
     });

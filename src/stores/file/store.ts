@@ -6,6 +6,7 @@ import { untilAborted } from '../../base/time.ts';
 import { field, words } from '../../base/words.ts';
 import { MEANINGS } from '../common/failure.ts';
 import { PartUpload } from '../common/upload.ts';
+import { CREDENTIALS } from '../common/wording.ts';
 import type {
   KeyFilter,
   ObjectBody,
@@ -38,7 +39,7 @@ export class FileStore implements ObjectStore {
     }
     if (Object.keys(credentials).length > 0) {
       throw new Failure('config', 'credentials: have no effect with provider file', {
-        hint: 'Access depends on the user and group that the process runs as.',
+        hint: words`Remove ${CREDENTIALS}: access depends on the user and group that the process runs as.`,
       });
     }
     this.#folder = new Folder(resolve(bucket));
