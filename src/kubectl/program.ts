@@ -1,10 +1,10 @@
 import tab from '@bomb.sh/tab/commander';
-import { Command, CommanderError, Option } from 'commander';
+import { Command, CommanderError } from 'commander';
 import { asFailure, Failure, FAILURES, labelOf, sentence } from '../base/failure.ts';
 import { styleFor } from '../base/colour.ts';
 import { fitParagraph } from '../base/layout.ts';
 import { isAlarming, KUBERNETES, render, words, toned, type Words } from '../base/words.ts';
-import { HELP_LAYOUT, helpText } from '../base/help.ts';
+import { HELP_LAYOUT, addTopics, explain, IN_TOPIC, type HelpText } from '../base/help.ts';
 import { causesOf, traceRequests } from '../base/verbose.ts';
 import { backupCommand } from './commands/backup.ts';
 import { cardCommand } from './commands/card.ts';
@@ -21,7 +21,9 @@ import { restoreCommand } from './commands/restore.ts';
 import { sealKeyCommand } from './commands/seal-key/command.ts';
 import { statusCommand } from './commands/status.ts';
 import { describeTarget, openAccess, type OpenAccess } from './connection/access.ts';
-import { globalFlagsIn, globalOptions, normalizeArguments } from './connection/global-flags.ts';
+import { globalFlagsIn, normalizeArguments } from './connection/global-flags.ts';
+import { refuseExecutorWords } from './commands/executor-words.ts';
+import { programOptions, TOPICS } from './commands/flags.ts';
 
 /** In the order of the help. */
 const COMMANDS = [
@@ -40,16 +42,16 @@ const COMMANDS = [
   reportCommand,
 ];
 
-const HELP = helpText({
-  details:
-    'CLUSTER is the name of an OpenBaoCluster. It is optional if the namespace has only one. All global flags of kubectl apply, ' +
-    'such as --as and --request-timeout: see kubectl options.',
+const HELP: HelpText = {
+  details: 'A command takes the name of an OpenBaoCluster, which is optional if the namespace has only one.',
+  topics: TOPICS,
   examples: [
     { comment: 'What runs, and what needs attention?', command: 'kubectl openbao status' },
     { comment: 'Back up now', command: 'kubectl openbao backup --wait' },
     { comment: 'Why do backups fail?', command: 'kubectl openbao doctor' },
+    { comment: 'Show the flags and examples of a command', command: 'kubectl openbao restore --help' },
   ],
-});
+};
 
 /** Runs `kubectl openbao` with the arguments of a process, and sets its exit code. */
 export async function runPlugin(process: NodeJS.Process, version: string): Promise<void> {
@@ -117,9 +119,11 @@ function mayAsk(command: Command): boolean {
   return command.options.some(({ long }) => long === '--yes') && command.opts().yes !== true;
 }
 
-/** Adds all commands to the {@link rootCommand}. */
+/** Adds all commands and help topics to the {@link rootCommand}. */
 export function addCommands(program: Command, context: Context): void {
   for (const command of COMMANDS) program.addCommand(inherit(command(context), program));
+  refuseExecutorWords(program);
+  addTopics(program, TOPICS);
 }
 
 function inherit(command: Command, program: Command): Command {
@@ -132,18 +136,11 @@ export function rootCommand(version: string): Command {
   const program = new Command('kubectl openbao')
     .description('Shows, backs up and restores the OpenBao clusters that openbao-operator runs.')
     .version(version)
-    .addOption(new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text'))
-    .addOption(
-      new Option('-q, --quiet', 'print no progress; results, warnings and errors remain').conflicts(
-        'verbose',
-      ),
-    )
-    .option('--verbose', 'also log each request, and the causes of an error')
-    .configureHelp({ ...HELP_LAYOUT, showGlobalOptions: true })
-    .exitOverride()
-    .addHelpText('after', HELP);
-  for (const option of globalOptions()) program.addOption(option);
-  return program;
+    .configureHelp({ ...HELP_LAYOUT, subcommandTerm: (command) => command.name() })
+    .helpCommand('help [name]', 'show the help of a command or a topic')
+    .exitOverride();
+  for (const option of programOptions()) program.addOption(option.helpGroup(IN_TOPIC));
+  return explain(program, HELP);
 }
 
 function abortOnSignals(process: NodeJS.Process): AbortSignal {

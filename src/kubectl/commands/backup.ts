@@ -1,47 +1,49 @@
 import type { Command } from 'commander';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { helpText } from '../../base/help.ts';
+import type { HelpText } from '../../base/help.ts';
 import { formatBytes, formatDuration } from '../../base/units.ts';
 import { Job } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { hasBackup } from '../../health/history.ts';
 import { jobFromCronJob } from '../../model/job-from-cron-job.ts';
 import { warning } from '../../base/words.ts';
+import { shortId } from '../../archive/short-id.ts';
+import { action, commandOf } from '../../advice/actions.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
-import { warnIfInterrupted } from '../jobs/interrupted.ts';
-import { failureOf, untilEnded, type Progress } from '../jobs/wait-for-job.ts';
-import { findAppliedCronJob } from '../state/applied-retention.ts';
-import { findAppliedCluster } from '../state/applied-cluster.ts';
+import { warnIfInterrupted, failureOf, untilEnded, type Progress } from '../jobs/wait-for-job.ts';
+import { findAppliedCronJob } from '../state/cron-jobs.ts';
+import { findAppliedCluster } from '../state/find-cluster.ts';
 import { clusterCommand, type Context } from './context.ts';
+import { addWaitOption, type WaitFlag } from './flags.ts';
+
+const HELP: HelpText = {
+  details:
+    'Creates a Job from the CronJob of the cluster, which also applies retention. It continues if you stop waiting.',
+  examples: [
+    {
+      comment: 'Back up the cluster bao, and wait until it is verified',
+      command: 'kubectl openbao backup bao --wait',
+    },
+  ],
+};
 
 /** `kubectl openbao backup`. */
 export function backupCommand({ connect, output, log, signal }: Context): Command {
-  return clusterCommand('backup', 'back up now')
-    .option('--wait', 'wait until the backup is verified, and fail if it is not')
-    .addHelpText(
-      'after',
-      helpText({
-        details: 'Creates a Job from the CronJob of the cluster. It continues if you stop waiting.',
-        examples: [
-          {
-            comment: 'Back up the cluster bao, and wait until it is verified',
-            command: 'kubectl openbao backup bao --wait',
-          },
-        ],
-      }),
-    )
-    .action(async (name: string | undefined, { wait = false }: { readonly wait?: boolean }) => {
-      const access = await connect('change');
-      const cluster = await findAppliedCluster(access, name, { log, signal });
-      output(await backUpNow(access, cluster, { wait, log, signal }));
-    });
+  return addWaitOption(
+    clusterCommand('backup', 'back up now', HELP),
+    'wait until the backup is verified, and fail if it is not',
+  ).action(async (name: string | undefined, options: WaitFlag) => {
+    const access = await connect('change');
+    const cluster = await findAppliedCluster(access, name, { log, signal });
+    output(await backUpNow(access, cluster, { ...options, log, signal }));
+  });
 }
 
 /** The JSON output of `backup`. */
 interface BackupResult {
   readonly job: string;
-  /** Key of the backup, once it is verified. */
+  /** Name of the backup, once it is verified. */
   readonly key?: string;
 }
 
@@ -52,7 +54,7 @@ interface BackupResult {
 async function backUpNow(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  { wait, log, signal }: Progress & { readonly wait: boolean },
+  { wait, waitLimit, log, signal }: Progress & WaitFlag,
 ): Promise<BackupResult> {
   const cronJob = await findAppliedCronJob(access, cluster);
   const unapplied = cluster.status?.conditions?.find(({ reason }) => reason === 'NotApplied');
@@ -63,16 +65,18 @@ async function backUpNow(
   );
   const { name: jobName } = job.metadata;
   log(`Job ${jobName}: created`);
-  if (!wait) {
+  if (wait !== true) {
     log(`Follow it: ${kubectlCommand(access, `openbao logs ${name} --from=backups --follow`)}`);
     return { job: jobName };
   }
-  const what = `the backup continues. To cancel it: ${kubectlCommand(access, `delete job ${jobName}`)}`;
-  const outcome = await warnIfInterrupted({ log, signal }, what, untilEnded(access, job, { log, signal }));
+  const what = `the backup continues. To cancel it: ${commandOf(action('deleteJob', { job: jobName }), access.typed)}`;
+  const outcome = await warnIfInterrupted({ log, signal, waitLimit }, what, (waiting) =>
+    untilEnded(access, job, waiting),
+  );
   const { backup } = outcome.report ?? {};
   if (backup !== undefined) {
     const took = formatDuration(Date.parse(backup.finished) - Date.parse(backup.started));
-    log(`${backup.key}: verified, ${formatBytes(backup.bytes)} in ${took}`);
+    log(`${backup.key}: verified, ${formatBytes(backup.bytes)} in ${took}, ID ${shortId(backup.key)}`);
   }
   const failure = failureOf(outcome);
   if (failure !== undefined) throw failure;

@@ -1,41 +1,37 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { readCompared, type Compared } from '../../api/difference.ts';
 import { unsealKeySource, type UnsealKeySource } from '../../api/unseal-keys.ts';
 import { Failure } from '../../base/failure.ts';
-import { helpText } from '../../base/help.ts';
+import type { HelpText } from '../../base/help.ts';
 import type { Stored } from '../../kube/object.ts';
 import { describeCompared } from '../../recovery/describe-compared.ts';
+import { readPermissions } from '../../recovery/live/permissions.ts';
 import type { Access } from '../connection/access.ts';
 import { execInSandboxPod } from '../jobs/exec-executor.ts';
-import { readPermissions } from '../../recovery/live/permissions.ts';
 import { withLiveServer } from '../live/session.ts';
-import { findAppliedCluster } from '../state/applied-cluster.ts';
-import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
-import { clusterArgument, type Context } from './context.ts';
-import { unsealKeysOption, type UnsealKeysFlag } from './unseal-keys.ts';
+import { findAppliedCluster } from '../state/find-cluster.ts';
+import { asOfFlags, asOfOption, unsealKeysOption, type AsOfFlag, type UnsealKeysFlag } from './flags.ts';
+import { clusterArgument, newCommand, type Context } from './context.ts';
 
 /** A token that may read snapshots can read all data, and so may see all names. */
 const SNAPSHOT = 'sys/storage/raft/snapshot';
 
+const HELP: HelpText = {
+  details: `Lists the secrets engines, auth methods, policies and secrets that were added (+), removed (-) or changed (~). Values are never shown. Your token needs read on ${SNAPSHOT}.`,
+  examples: [
+    { comment: 'What has changed since a backup?', command: 'kubectl openbao compare kqzmtbxw latest' },
+  ],
+};
+
 /** `kubectl openbao compare`. */
 export function compareCommand(context: Context): Command {
-  return new Command('compare')
-    .description('show the differences between two backups')
-    .argument('<KEY>', 'key or ID of a backup, or latest')
-    .argument('<KEY>', 'key or ID of the other backup')
+  return newCommand('compare', 'show the differences between two backups', HELP)
+    .argument('<BACKUP>', 'ID or name of a backup, or latest')
+    .argument('<OTHER>', 'ID or name of the other backup')
     .addArgument(clusterArgument())
     .addOption(asOfOption())
     .addOption(unsealKeysOption())
-    .addHelpText(
-      'after',
-      helpText({
-        details: `Lists the secrets engines, auth methods, policies and secrets that were added (+), removed (-) or changed (~). Values are never shown. Your token needs read on ${SNAPSHOT}.`,
-        examples: [
-          { comment: 'What has changed since a backup?', command: 'kubectl openbao compare kqzmtbxw latest' },
-        ],
-      }),
-    )
     .action(
       async (one: string, other: string, name: string | undefined, options: AsOfFlag & UnsealKeysFlag) => {
         const args = [...asOfFlags(options), '--', one, other];

@@ -1,7 +1,9 @@
-import { Argument, Command, Option } from 'commander';
+import { Argument, Command } from 'commander';
 import type { Words } from '../../base/words.ts';
+import { explain, type HelpText } from '../../base/help.ts';
 import type { Access } from '../connection/access.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
+import { TOPICS } from './flags.ts';
 
 /** What a command gets from the program. `log` writes to stderr. */
 export interface Context extends Progress {
@@ -17,20 +19,15 @@ export interface Context extends Progress {
 
 /** The optional name of the cluster. */
 export function clusterArgument(): Argument {
-  return new Argument('[CLUSTER]', 'name of the OpenBaoCluster');
+  return new Argument('[CLUSTER]', 'name of the OpenBaoCluster; default: the only one');
+}
+
+/** A command with its help. */
+export function newCommand(name: string, summary: string, help: HelpText): Command {
+  return explain(new Command(name).description(summary), { ...help, topics: TOPICS });
 }
 
 /** A command whose only argument is the cluster. */
-export function clusterCommand(name: string, description: string): Command {
-  return new Command(name).description(description).addArgument(clusterArgument());
-}
-
-/** The value of {@link operatorNamespaceOption}. */
-export interface OperatorFlags {
-  readonly operatorNamespace: string;
-}
-
-/** `--operator-namespace`. */
-export function operatorNamespaceOption(): Option {
-  return new Option('--operator-namespace <name>', 'namespace of the operator').default('openbao-system');
+export function clusterCommand(name: string, summary: string, help: HelpText): Command {
+  return newCommand(name, summary, help).addArgument(clusterArgument());
 }

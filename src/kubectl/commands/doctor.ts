@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ReportedResult } from '../../api/report.ts';
 import { FAILURES } from '../../base/failure.ts';
-import { helpText } from '../../base/help.ts';
+import type { HelpText } from '../../base/help.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { isFailing } from '../../health/copies.ts';
@@ -11,21 +11,21 @@ import { LIST_BACKUPS } from '../../health/losses.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
 import { warning, joinWords, type Words } from '../../base/words.ts';
-import type { Access } from '../connection/access.ts';
 import { sealKeyProblem } from '../../advice/on-seal-keys.ts';
+import { onlySuggestsDoctor, wordAdvice, type WordedAdvice } from '../../advice/advice.ts';
+import type { Access } from '../connection/access.ts';
 import { adviceOnBucket, contradictsStatus, missingBackup } from '../diagnosis/bucket.ts';
 import { adviceOnNotify } from '../diagnosis/notify.ts';
-import { overviewOf, type Unchecked } from '../diagnosis/overview.ts';
-import { adviceSubject, type Advice } from '../diagnosis/subject.ts';
-import { checkJob, runForReport } from '../jobs/check.ts';
-import { checkCopies, type CopyCheck } from '../jobs/check-copies.ts';
+import { overviewOf, attentionIn, type Unchecked } from '../diagnosis/overview.ts';
+import { checkJob, runForReport, checkCopies, type CopyCheck } from '../jobs/check.ts';
 import { failureOf, type Progress } from '../jobs/wait-for-job.ts';
 import { describeAttention, noteUnchecked } from '../render/attention.ts';
 import { describeCheck, describeCopyCheck, describeFailedCheck } from '../render/check.ts';
 import { readClusterState, type ClusterState } from '../state/cluster-state.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
-import { findAppliedCluster } from '../state/applied-cluster.ts';
-import { clusterCommand, operatorNamespaceOption, type Context, type OperatorFlags } from './context.ts';
+import { findAppliedCluster } from '../state/find-cluster.ts';
+import { clusterCommand, type Context } from './context.ts';
+import { operatorNamespaceOption, type OperatorFlags } from './flags.ts';
 
 /** The JSON output of `doctor`. */
 export interface DoctorResult {
@@ -36,33 +36,33 @@ export interface DoctorResult {
   readonly exitCode: number;
   /** Absent for a cluster without copies. */
   readonly copies?: readonly CopyCheck[];
-  readonly attention: readonly Advice[];
+  readonly attention: readonly WordedAdvice[];
   readonly unchecked: readonly Unchecked[];
 }
+
+const HELP: HelpText = {
+  details:
+    'Runs a temporary Job, which writes a small object to the bucket and deletes it, and one more for each copy. Fails if the latest backup or its seal key is gone. If the bucket differs from the status, it annotates the cluster so that the operator lists the bucket again.\nAs in backup-executor, it can also be called check.',
+  examples: [
+    {
+      comment: 'Find out why backups of the cluster bao fail',
+      command: 'kubectl openbao doctor bao -n vault',
+    },
+  ],
+};
 
 /** `kubectl openbao doctor`. */
 export function doctorCommand({ connect, output, process, log, signal }: Context): Command {
   return clusterCommand(
     'doctor',
     'test the login, bucket and seal key of backups, and print the smallest policy',
+    HELP,
   )
+    .alias('check')
     .addOption(operatorNamespaceOption())
     .option(
       '--send-test-failure',
       'report a made-up failure to the failureUrl of spec.backup.notifySecretRef',
-    )
-    .addHelpText(
-      'after',
-      helpText({
-        details:
-          'Runs a temporary Job, which writes a small object to the bucket and deletes it, and one more for each copy. Fails if the latest backup or its seal key is gone. If the bucket differs from the status, it annotates the cluster so that the operator lists the bucket again.',
-        examples: [
-          {
-            comment: 'Find out why backups of the cluster bao fail',
-            command: 'kubectl openbao doctor bao -n vault',
-          },
-        ],
-      }),
     )
     .action(
       async (
@@ -104,10 +104,10 @@ async function checkBackups(
 export function doctorResult(
   state: ClusterState,
   outcome: Outcome | undefined,
-  more: readonly Advice[] = [],
+  more: readonly WordedAdvice[] = [],
   copies: readonly CopyCheck[] = [],
 ): DoctorResult {
-  const { attention, unchecked } = overviewOf(state);
+  const { unchecked } = overviewOf(state);
   const { report } = outcome ?? {};
   return {
     check: report,
@@ -115,16 +115,14 @@ export function doctorResult(
     exitCode: exitCodeOf(state, outcome) || exitCodeOfCopies(state, copies),
     ...(copies.length > 0 && { copies }),
     attention: [
-      ...adviceOnBucket(state.cluster, report ?? {}, adviceSubject(state)),
-      ...attention.filter((advice) => !onlySuggestsDoctor(advice)),
+      ...adviceOnBucket(state.cluster, report ?? {}, state),
+      ...attentionIn(state)
+        .filter((advice) => !onlySuggestsDoctor(advice))
+        .map((advice) => wordAdvice(advice, state.typed)),
       ...more,
     ],
     unchecked,
   };
-}
-
-function onlySuggestsDoctor({ commands }: Advice): boolean {
-  return commands.length > 0 && commands.every((command) => command.startsWith('kubectl openbao doctor '));
 }
 
 function exitCodeOf(state: ClusterState, outcome: Outcome | undefined): number {

@@ -1,30 +1,28 @@
 import type { Command } from 'commander';
 import { backupListing } from '../../api/backup-rows.ts';
-import { helpText } from '../../base/help.ts';
+import type { HelpText } from '../../base/help.ts';
 import { joinWords, note, type Words } from '../../base/words.ts';
+import { printable } from '../../base/layout.ts';
 import { listBackups, withMissingLatest, type BackupList } from '../jobs/list.ts';
 import { copyOption, type CopyFlag } from '../jobs/use-copy.ts';
-import { printable } from '../render/text.ts';
-import { findAppliedCluster } from '../state/applied-cluster.ts';
-import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
+import { findAppliedCluster } from '../state/find-cluster.ts';
+import { asOfFlags, asOfOption, type AsOfFlag } from './flags.ts';
 import { clusterCommand, type Context } from './context.ts';
+
+const HELP: HelpText = {
+  details:
+    'Runs a temporary Job, which reads the bucket. Other commands take a backup by its ID. A terminal shows only that; a pipe and --output json also have the full name.',
+  examples: [
+    { comment: 'List the backups of the cluster bao', command: 'kubectl openbao list bao' },
+    { comment: 'List them as JSON', command: 'kubectl openbao list -q -o json' },
+  ],
+};
 
 /** `kubectl openbao list`. */
 export function listCommand({ connect, output, process, log, signal }: Context): Command {
-  return clusterCommand('list', 'list all backups in the bucket')
+  return clusterCommand('list', 'list all backups in the bucket', HELP)
     .addOption(asOfOption())
     .addOption(copyOption())
-    .addHelpText(
-      'after',
-      helpText({
-        details:
-          'Runs a temporary Job, which reads the bucket. Other commands take a backup by its ID. A terminal shows only that; a pipe and --output json also have the full name.',
-        examples: [
-          { comment: 'List the backups of the cluster bao', command: 'kubectl openbao list bao' },
-          { comment: 'List them as JSON', command: 'kubectl openbao list -q -o json' },
-        ],
-      }),
-    )
     .action(async (name: string | undefined, options: AsOfFlag & CopyFlag) => {
       const flags = asOfFlags(options);
       const access = await connect('change');

@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander';
-import { helpText } from '../../base/help.ts';
+import type { HelpText } from '../../base/help.ts';
 import { passToKubectl } from '../connection/kubectl.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import {
@@ -9,25 +9,25 @@ import {
   type LogSelection,
   type LogSource,
 } from '../state/log-selection.ts';
-import { clusterCommand, operatorNamespaceOption, type Context } from './context.ts';
+import { clusterCommand, type Context } from './context.ts';
+import { operatorNamespaceOption } from './flags.ts';
+
+const HELP: HelpText = {
+  details: 'Runs kubectl logs for each source, and exits with its highest exit code.',
+  examples: [
+    { comment: 'Follow the logs of backups', command: 'kubectl openbao logs --from backups --follow' },
+  ],
+};
 
 /** `kubectl openbao logs`. */
 export function logsCommand({ connect, process, signal }: Context): Command {
-  return clusterCommand('logs', 'print logs of members, backups, rehearsals and the operator')
+  return clusterCommand('logs', 'print logs of members, backups, rehearsals and the operator', HELP)
     .addOption(new Option('--from <source>', 'only logs of this source').choices(Object.keys(LOG_SOURCES)))
     .option('-f, --follow', 'keep printing new lines')
     .option('--tail <lines>', 'number of lines for each container', '100')
     .option('--since <duration>', 'only lines newer than a duration, such as 5s, 2m or 3h')
     .option('--timestamps', 'print the time of each line')
     .addOption(operatorNamespaceOption())
-    .addHelpText(
-      'after',
-      helpText({
-        examples: [
-          { comment: 'Follow the logs of backups', command: 'kubectl openbao logs --from backups --follow' },
-        ],
-      }),
-    )
     .action(async (name: string | undefined, options: LogSelection & { readonly from?: LogSource }) => {
       const access = await connect('read');
       const cluster = options.from === 'operator' ? undefined : await findCluster(access, name);

@@ -1,9 +1,9 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import type { Found } from '../../api/recovered-folder.ts';
 import type { Miss, RecoveredSecret, RecoveredVersion } from '../../api/recovered.ts';
 import { unsealKeySource } from '../../api/unseal-keys.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { helpText } from '../../base/help.ts';
+import type { HelpText } from '../../base/help.ts';
 import { parseTime } from '../../base/parse-time.ts';
 import { describeEarlierTarget } from '../../health/earlier-targets.ts';
 import type { BackupStatus } from '../../health/history.ts';
@@ -11,9 +11,6 @@ import { createOneTimeKey } from '../../recovery/envelope.ts';
 import { apiPath, folderPath, secretPath } from '../../recovery/kv-path.ts';
 import { writeVersion } from '../../recovery/recover-secret.ts';
 import { chooseVersion, describeSecret } from '../../recovery/versions.ts';
-import { execInSandboxPod } from '../jobs/exec-executor.ts';
-import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
-import { failureFrom, type Progress } from '../jobs/wait-for-job.ts';
 import { hiddenFolder } from '../../recovery/live/folder-access.ts';
 import { liveLocation } from '../../recovery/live/mounts.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
@@ -24,12 +21,14 @@ import {
   type FolderOutcome,
 } from '../../recovery/recover-folder.ts';
 import { readPermissions, type Permissions } from '../../recovery/live/permissions.ts';
+import { execInSandboxPod } from '../jobs/exec-executor.ts';
+import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
+import { failureFrom, type Progress } from '../jobs/wait-for-job.ts';
 import { withLiveServer } from '../live/session.ts';
-import { findAppliedCluster } from '../state/applied-cluster.ts';
-import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
-import { clusterArgument, type Context } from './context.ts';
+import { findAppliedCluster } from '../state/find-cluster.ts';
+import { asOfFlags, asOfOption, unsealKeysOption, type AsOfFlag, type UnsealKeysFlag } from './flags.ts';
+import { clusterArgument, newCommand, type Context } from './context.ts';
 import { administratorLogin } from './recover-login.ts';
-import { unsealKeysOption, type UnsealKeysFlag } from './unseal-keys.ts';
 
 /** The flags of `recover`. */
 export interface RecoverOptions extends AsOfFlag, CopyFlag, FolderFlags, UnsealKeysFlag {
@@ -56,16 +55,30 @@ export interface Terminal extends Progress {
 export interface BackupSource {
   /** Runs the executor and returns its report. */
   readonly runExecutor: (args: readonly [string, ...string[]]) => Promise<Readonly<Record<string, unknown>>>;
-  /** While retention is held: key of the last backup that has the lost data. */
+  /** While retention is held: name of the last backup that has the lost data. */
   readonly lastGood?: string | undefined;
   /** Called if the search ends without the secret. */
   readonly onMiss?: () => void;
 }
 
+const HELP: HelpText = {
+  details:
+    'Shows what the backup has, without values, and asks before it writes to the running OpenBao. Uses your own token: that of bao login, or BAO_TOKEN. Without one, it logs in as the administrator.',
+  examples: [
+    {
+      comment: 'Recover a folder that was deleted',
+      command: 'kubectl openbao recover secret/app/ --recursive',
+    },
+    {
+      comment: 'Recover a secret as it was before it was overwritten',
+      command: 'kubectl openbao recover secret/app/db --before 2026-12-18T09:30:00Z',
+    },
+  ],
+};
+
 /** `kubectl openbao recover`. The user's token goes to the live server only. */
 export function recoverCommand({ connect, output, process, log, signal }: Context): Command {
-  return new Command('recover')
-    .description('recover a secret, a folder or a KV engine from a backup')
+  return newCommand('recover', 'recover a secret, a folder or a KV engine from a backup', HELP)
     .argument('<PATH>', 'path of the secret or folder, as for bao kv get')
     .addArgument(clusterArgument())
     .option('--recursive', 'recover every secret below PATH, and enable its engine if that is gone')
@@ -74,7 +87,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
       '--before <time>',
       'use a backup from before a time, such as 2026-12-18T09:30:00Z; default: the latest that has PATH',
     )
-    .option('--backup <key>', 'key or ID of the backup to use')
+    .option('--backup <ID>', 'ID or name of the backup to use')
     .addOption(asOfOption())
     .addOption(copyOption())
     .addOption(unsealKeysOption())
@@ -82,23 +95,6 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
     .option('--file <path>', 'write its values to a new JSON file instead of OpenBao')
     .option('--yes', 'do not ask for confirmation')
     .option('--other-cluster', 'with --yes: overwrite secrets although the backup is of another cluster')
-    .addHelpText(
-      'after',
-      helpText({
-        details:
-          'Shows what the backup has, without values, and asks before it writes to the running OpenBao. Uses your own token: that of bao login, or BAO_TOKEN. Without one, it logs in as the administrator.',
-        examples: [
-          {
-            comment: 'Recover a folder that was deleted',
-            command: 'kubectl openbao recover secret/app/ --recursive',
-          },
-          {
-            comment: 'Recover a secret as it was before it was overwritten',
-            command: 'kubectl openbao recover secret/app/db --before 2026-12-18T09:30:00Z',
-          },
-        ],
-      }),
-    )
     .action(async (path: string, name: string | undefined, options: RecoverOptions) => {
       requireFolderFlags(options);
       const unsealKeys = unsealKeySource(options.unsealKeysFile, process, signal);
@@ -156,7 +152,7 @@ function notSearched(earlier: BackupStatus['earlierTargets'] = []): string[] {
   if (earlier.length === 0) return [];
   return [
     ...earlier.map((each) => `Not searched: ${describeEarlierTarget(each)}`),
-    'For one in the present bucket, add --backup=KEY. For another bucket, see docs/back-up/backups.md#change-the-bucket.',
+    'For one in the present bucket, add --backup=NAME. For another bucket, see docs/back-up/backups.md#change-the-bucket.',
   ];
 }
 

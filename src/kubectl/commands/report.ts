@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import type { CoreV1Event } from '@kubernetes/client-node';
 import type { Command } from 'commander';
+import { gzipSync } from 'node:zlib';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import {
@@ -14,40 +15,39 @@ import {
   Service,
   StatefulSet,
 } from '../../kube/kinds.ts';
-import { helpText } from '../../base/help.ts';
+import type { HelpText } from '../../base/help.ts';
 import type { Kind, KubeObject, Stored, Wire } from '../../kube/object.ts';
 import { isPartOf } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
+import { TAR_BLOCK, tarFile } from '../../archive/tar-header.ts';
 import type { Access, Reader } from '../connection/access.ts';
 import { readKubectl } from '../connection/kubectl.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import { Redactor } from '../redaction/redact.ts';
-import { archiveOf } from '../render/archive.ts';
 import { describeCluster } from '../render/status.ts';
 import { readClusterState } from '../state/cluster-state.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import { CoreEvent, listIfAllowed } from '../state/if-allowed.ts';
 import { logCommand, sourcesOf } from '../state/log-selection.ts';
-import { clusterCommand, operatorNamespaceOption, type Context, type OperatorFlags } from './context.ts';
+import { clusterCommand, type Context } from './context.ts';
+import { operatorNamespaceOption, type OperatorFlags } from './flags.ts';
+
+const HELP: HelpText = {
+  details:
+    'Contains specs, statuses, events and logs. Secrets are left out, and values that look like one are redacted. Review it before you publish it.',
+  examples: [
+    {
+      comment: 'Write the archive of the cluster bao',
+      command: 'kubectl openbao report bao --file report.tar.gz',
+    },
+  ],
+};
 
 /** `kubectl openbao report`. */
 export function reportCommand({ connect, print, version, signal }: Context): Command {
-  return clusterCommand('report', 'collect an archive for a bug report, without secrets')
+  return clusterCommand('report', 'collect an archive for a bug report, without secrets', HELP)
     .option('--file <path>', 'archive to write; default: openbao-report-CLUSTER.tar.gz')
     .addOption(operatorNamespaceOption())
-    .addHelpText(
-      'after',
-      helpText({
-        details:
-          'Contains specs, statuses, events and logs. Secrets are left out, and values that look like one are redacted. Review it before you publish it.',
-        examples: [
-          {
-            comment: 'Write the archive of the cluster bao',
-            command: 'kubectl openbao report bao --file report.tar.gz',
-          },
-        ],
-      }),
-    )
     .action(async (name: string | undefined, options: OperatorFlags & { readonly file?: string }) => {
       const access = await connect('read');
       const cluster = await findCluster(access, name);
@@ -169,4 +169,12 @@ function describeEvents(events: readonly Stored<Wire<CoreV1Event>>[]): string {
     })
     .toSorted()
     .join('\n');
+}
+
+/** Packs text files into a tar.gz, below one folder. */
+function archiveOf(folder: string, files: Readonly<Record<string, string>>): Buffer {
+  const entries = Object.entries(files).flatMap(([name, text]) =>
+    tarFile(`${folder}/${name}`, Buffer.from(text)),
+  );
+  return gzipSync(Buffer.concat([...entries, Buffer.alloc(2 * TAR_BLOCK)]));
 }

@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
-import { helpText } from '../../base/help.ts';
+import type { HelpText } from '../../base/help.ts';
 import { confirm } from '../../base/prompt.ts';
 import { sleep } from '../../base/time.ts';
+import { action, commandOf } from '../../advice/actions.ts';
 import { kubectlCommand } from '../connection/access.ts';
 import { kubectlExec } from '../connection/exec.ts';
 import { describeNewerBackup, describeResult } from '../rescue/describe.ts';
@@ -11,7 +12,7 @@ import { serversThrough } from '../rescue/servers.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import { clusterCommand, type Context } from './context.ts';
 
-const HELP = helpText({
+const HELP: HelpText = {
   details:
     'Shows what each member has, and asks first. Then it copies the data of the survivors, restarts them as a cluster of their ' +
     'own, and waits until the others have joined. It deletes no disk. After an interruption, run it again.',
@@ -22,7 +23,7 @@ const HELP = helpText({
       command: 'kubectl openbao rescue --lost=bao-0,bao-2',
     },
   ],
-});
+};
 
 const QUESTION = {
   prompt: 'Type yes to rescue the cluster',
@@ -32,7 +33,7 @@ const QUESTION = {
 
 /** `kubectl openbao rescue`. */
 export function rescueCommand({ connect, output, process, log, signal }: Context): Command {
-  return clusterCommand('rescue', 'recover a lost quorum from the surviving members')
+  return clusterCommand('rescue', 'recover a lost quorum from the surviving members', HELP)
     .option(
       '--lost <members>',
       'members that are permanently lost although they have a volume, separated by commas',
@@ -41,7 +42,6 @@ export function rescueCommand({ connect, output, process, log, signal }: Context
     .option('--allow-behind', 'continue although a backup or a sealed member has newer data')
     .option('--skip-copy', 'keep no copy of the data; only if you have a snapshot of the volume')
     .option('--yes', 'do not ask for confirmation')
-    .addHelpText('after', HELP)
     .action(async (name: string | undefined, options: RescueFlags & { readonly yes?: boolean }) => {
       const access = await connect('change');
       const cluster = await findCluster(access, name);
@@ -58,7 +58,7 @@ export function rescueCommand({ connect, output, process, log, signal }: Context
       for (const text of [describeResult(plan, kubectl), describeNewerBackup(plan, cluster, kubectl)])
         if (text !== '') log(text);
       const leader = await untilRescued(ctx, cluster, plan);
-      const backup = kubectl(`openbao backup ${cluster.metadata.name} --wait`);
+      const backup = commandOf(action('backUp', { cluster: cluster.metadata.name }), access.typed);
       const next = cluster.status?.backup === undefined ? '' : `, and back up:\n  ${backup}`;
       output(
         {

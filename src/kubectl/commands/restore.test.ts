@@ -1,9 +1,13 @@
 import { expect, test } from '@jest/globals';
+import { shortId } from '../../archive/short-id.ts';
 import type { BackupMade } from '../../health/history.ts';
 import type { Words } from '../../base/words.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import { AS_LATEST, OpenBaoRestores } from '../../model/restores.ts';
+import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
 import { chooseBackup, requireNotDiscarded } from '../state/choose-backup.ts';
 import { describeRestore } from '../render/restore.ts';
-import { requireLogin, untilRestored } from './restore.ts';
+import { readOperands, requireLogin, untilRestored, restoreCommand } from './restore.ts';
 
 const made = (day: number): BackupMade => ({
   key: `prod/bao/${day}.snap`,
@@ -260,4 +264,90 @@ test('Ctrl-C says that the restore continues, and how to cancel it', async () =>
   expect(lines.at(-1)).toMatch(
     /^warning: .* undo continues.*: kubectl delete openbaorestore undo --namespace=prod$/,
   );
+});
+
+test('after the limit of --wait, says that the restore continues', async () => {
+  const lines: string[] = [];
+  const restore = { metadata: { name: 'undo' }, status: { phase: 'Pending' } };
+  const access = { client: { get: () => Promise.resolve(restore) }, typed: [] };
+  const waiting = untilRestored(access as never, restore as never, {
+    log: (line) => lines.push(String(line)),
+    signal: new AbortController().signal,
+    waitLimit: 1,
+  });
+  await expect(waiting).rejects.toMatchObject({
+    code: 'interrupted',
+    message: expect.stringMatching(/^--wait: /),
+  });
+  expect(lines.at(-1)).toMatch(/^warning: .* undo continues/);
+});
+
+test('offers candidates by their IDs, with the time', () => {
+  const [good, latest] = [17, 18].map(
+    (day) => `prod/bao/202612${day}T030000.000Z-scheduled-0123abcd.snap`,
+  ) as [string, string];
+  const verdict = { latest, doubt: { reason: 'Restored', alternative: good } };
+  expect(() => chooseBackup({ status: { backup: { verdict } } }, {})).toThrow(
+    expect.objectContaining({
+      hint: expect.stringMatching(
+        `--backup=${shortId(good)}\n +made at 2026-12-17.*\n +--backup=${shortId(latest)}\n`,
+      ),
+    }),
+  );
+});
+
+const operandsOf = (line: string, backup?: string) =>
+  readOperands(line.split(' ').filter(Boolean), { backup }, ['bao', 'prdvltbx'], {
+    typed: ['--namespace=prod'],
+  });
+
+test.each([
+  ['', {}],
+  ['bao', { name: 'bao' }],
+  ['typo', { name: 'typo' }],
+  ['prdvltbx', { name: 'prdvltbx' }],
+  ['kqzmtbxw', { backup: 'kqzmtbxw' }],
+  ['prod/bao/17.snap', { backup: 'prod/bao/17.snap' }],
+  ['latest', {}],
+  ['latest bao', { name: 'bao' }],
+  ['kqzmtbxw prdvltbx', { name: 'prdvltbx', backup: 'kqzmtbxw' }],
+])('restore %s means %j', (line, expected) => {
+  expect(operandsOf(line)).toEqual(expected);
+});
+
+test('with --backup, a single argument is the cluster', () => {
+  expect(operandsOf('kqzmtbxw', 'x')).toEqual({ name: 'kqzmtbxw', backup: 'x' });
+  expect(() => operandsOf('kqzmtbxw bao', 'x')).toThrow('also given as an argument');
+});
+
+test.each([
+  ['bao kqzmtbxw', 'kubectl openbao restore bao --backup=kqzmtbxw --namespace=prod'],
+  ['prdvltbx latest', 'kubectl openbao restore prdvltbx --namespace=prod'],
+  ['a;b bao', "kubectl openbao restore bao --backup='a;b' --namespace=prod"],
+  ['./local.snap', 'Upload the snapshot'],
+])('refuses restore %s, and says what to do', (line, hint) => {
+  expect(() => operandsOf(line)).toThrow(
+    expect.objectContaining({ code: 'config', hint: expect.stringContaining(hint) }),
+  );
+});
+
+test.each([
+  ['latest', newest.key, true],
+  [`${older.key} bao`, older.key, false],
+  [`bao --backup=${older.key}`, older.key, false],
+])('restore %s creates an OpenBaoRestore of %s', async (line, key, isLatest) => {
+  const kube = new ApiFixture();
+  kube.put(OpenBaoClusters, {
+    metadata: { name: 'bao' },
+    spec: {},
+    status: { ...status, observedGeneration: 1 },
+  });
+  const context = {
+    connect: () => Promise.resolve({ client: kube.client, namespace: 'team', typed: [] }),
+    ...{ log: () => undefined, output: () => undefined, signal: new AbortController().signal },
+  };
+  await restoreCommand(context as never).parseAsync([...line.split(' '), '--yes'], { from: 'user' });
+  const restores = await kube.client.list(OpenBaoRestores, { namespace: 'team' });
+  expect(restores).toMatchObject([{ spec: { cluster: 'bao', source: { key } } }]);
+  expect(AS_LATEST in { ...restores[0]?.metadata.annotations }).toBe(isLatest);
 });

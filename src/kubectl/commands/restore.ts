@@ -3,18 +3,19 @@ import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { blockingStall } from '../../api/condition.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
-import { helpText } from '../../base/help.ts';
+import type { HelpText } from '../../base/help.ts';
 import { confirm, type Question } from '../../base/prompt.ts';
 import { sleep } from '../../base/time.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { AS_LATEST, CLUSTER_UID, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
+import { isShortId } from '../../archive/short-id.ts';
+import { action, commandOf } from '../../advice/actions.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
-import { warnIfInterrupted } from '../jobs/interrupted.ts';
+import { warnIfInterrupted, type Progress } from '../jobs/wait-for-job.ts';
 import { keyOf } from '../jobs/list.ts';
 import { copyOption } from '../jobs/use-copy.ts';
-import type { Progress } from '../jobs/wait-for-job.ts';
 import { describeRestore } from '../render/restore.ts';
 import {
   chooseBackup,
@@ -22,20 +23,43 @@ import {
   type BackupSelector,
   type SelectedBackup,
 } from '../state/choose-backup.ts';
-import { findAppliedCluster } from '../state/applied-cluster.ts';
+import { findAppliedCluster, listClusters } from '../state/find-cluster.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
-import { asOfFlags, asOfOption } from './as-of.ts';
-import { clusterCommand, type Context } from './context.ts';
+import { asOfFlags, asOfOption, addWaitOption, type WaitFlag } from './flags.ts';
+import { clusterArgument, newCommand, type Context } from './context.ts';
 
-interface RestoreFlags extends BackupSelector, Login {
+interface RestoreFlags extends BackupSelector, Login, WaitFlag {
   readonly yes?: boolean;
-  readonly wait?: boolean;
 }
+
+const HELP: HelpText = {
+  details:
+    'Shows what will be replaced and asks first. Then it creates an OpenBaoRestore.\nA single argument that is the name of a cluster is CLUSTER, not BACKUP.',
+  examples: [
+    {
+      comment: 'Restore the last backup before an accident',
+      command: 'kubectl openbao restore --before 2026-12-18T09:30:00Z --wait',
+    },
+    {
+      comment: 'Restore a backup by its ID from list',
+      command: 'kubectl openbao restore kqzmtbxw --wait',
+    },
+    {
+      comment: 'The same for the cluster bao, waiting at most half an hour',
+      command: 'kubectl openbao restore bao --backup kqzmtbxw --wait=30m',
+    },
+  ],
+};
 
 /** `kubectl openbao restore`. */
 export function restoreCommand({ connect, output, process, log, signal }: Context): Command {
-  return clusterCommand('restore', 'replace all data of a cluster with a backup')
-    .option('--backup <key>', 'key or ID of the backup; default: the latest')
+  return addWaitOption(
+    newCommand('restore', 'replace all data of a cluster with a backup', HELP),
+    'wait until the cluster serves the data of the backup',
+  )
+    .argument('[BACKUP]', 'ID or name of the backup; default: latest')
+    .addArgument(clusterArgument())
+    .option('--backup <ID>', 'ID or name of the backup, in place of BACKUP')
     .option('--before <time>', 'use the latest backup before a time, such as 2026-12-18T09:30:00Z')
     .addOption(asOfOption())
     .option(
@@ -44,29 +68,15 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
     )
     .addOption(copyOption())
     .option('--yes', 'do not ask for confirmation')
-    .option('--wait', 'wait until the cluster serves the data of the backup')
-    .addHelpText(
-      'after',
-      helpText({
-        details: 'Shows what will be replaced and asks first. Then it creates an OpenBaoRestore.',
-        examples: [
-          {
-            comment: 'Restore the last backup before an accident',
-            command: 'kubectl openbao restore --before 2026-12-18T09:30:00Z --wait',
-          },
-          {
-            comment: 'Restore a backup by its ID from list',
-            command: 'kubectl openbao restore --backup kqzmtbxw --wait',
-          },
-        ],
-      }),
-    )
-    .action(async (name: string | undefined, options: RestoreFlags) => {
+    .action(async (_first: unknown, _second: unknown, flags: RestoreFlags, { args }: Command) => {
       const access = await connect('change');
+      const clusters = (await listClusters(access, access.namespace)).map(({ metadata }) => metadata.name);
+      const { name, ...named } = readOperands(args, flags, clusters, access);
+      const options = { ...flags, ...named };
       const cluster = await findAppliedCluster(access, name, { log, signal });
       requireLogin(cluster, options);
       requireServer(access, cluster);
-      // The question and the OpenBaoRestore name the key.
+      // The question and the OpenBaoRestore have the full name.
       const backup =
         options.backup &&
         (await keyOf(
@@ -82,9 +92,59 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
       if (options.yes !== true) await confirm(restoreQuestion(cluster), process, signal);
       const created = await createRestore(access, cluster, selected, { ...options, signal });
       log(`\nOpenBaoRestore ${created.metadata.name}: created`);
-      const restore = options.wait === true ? await untilRestored(access, created, { log, signal }) : created;
+      const restore =
+        options.wait === true ? await untilRestored(access, created, { ...options, log, signal }) : created;
       output({ restore: restore.metadata.name, ...restore.status });
     });
+}
+
+/**
+ * Tells BACKUP from CLUSTER. An ID and `latest` are valid names too, so a single argument is the backup only if no cluster has that name.
+ * @param clusters the names of those in the namespace
+ * @returns the cluster's name and the backup, each undefined for the default
+ * @throws {Failure} `config` with the command to type, if the arguments could mean something else
+ */
+export function readOperands(
+  [first, second]: readonly string[],
+  { backup }: BackupSelector,
+  clusters: readonly string[],
+  access: Pick<Access, 'typed'>,
+): { readonly name: string | undefined; readonly backup: string | undefined } {
+  const isCluster = (word: string): boolean => clusters.includes(word) || !looksLikeBackup(word);
+  if (first === undefined || (second === undefined && (backup !== undefined || isCluster(first))))
+    return { name: first, backup };
+  requireOnlyBackup(first, backup);
+  if (second === undefined || !isCluster(first)) return { name: second, backup: unlessLatest(first) };
+  const [name, other] = clusters.includes(first) ? [first, second] : [second, first];
+  const restore = action('restore', { cluster: name, backup: unlessLatest(other) });
+  throw new Failure(
+    'config',
+    `nothing was restored, because ${first} may not be a backup, and BACKUP comes before CLUSTER`,
+    {
+      hint: `For the cluster ${name}, run this with your other flags: ${commandOf(restore, access.typed)}`,
+    },
+  );
+}
+
+/** `latest` is the default, with all of its checks. */
+function unlessLatest(backup: string): string | undefined {
+  return backup === 'latest' ? undefined : backup;
+}
+
+/** No OpenBaoCluster has a name with a slash, or one that ends in .snap. */
+function looksLikeBackup(word: string): boolean {
+  return word === 'latest' || isShortId(word) || /\/|\.snap$/.test(word);
+}
+
+function requireOnlyBackup(argument: string, flag: string | undefined): void {
+  if (flag !== undefined)
+    throw new Failure('config', '--backup: the backup is also given as an argument', {
+      hint: 'Remove one of them.',
+    });
+  if (!/^\.{0,2}\//.test(argument)) return;
+  throw new Failure('config', `${argument}: the plugin restores from the bucket, not from a file`, {
+    hint: 'Upload the snapshot to the bucket of the cluster, and give its name there with --backup.',
+  });
 }
 
 /** What a restore logs in with. */
@@ -164,12 +224,12 @@ async function createRestore(
 export function untilRestored(
   access: Pick<Access, 'client' | 'typed'>,
   restore: Stored<OpenBaoRestore>,
-  progress: Progress,
+  progress: Progress & WaitFlag,
 ): Promise<Stored<OpenBaoRestore>> {
   const { name } = restore.metadata;
   const cancel = kubectlCommand(access, `delete openbaorestore ${name}`);
   const what = `the restore ${name} continues, and replaces all data as soon as it can. To cancel it: ${cancel}`;
-  return warnIfInterrupted(progress, what, followRestore(access, restore, progress));
+  return warnIfInterrupted(progress, what, (waiting) => followRestore(access, restore, waiting));
 }
 
 async function followRestore(

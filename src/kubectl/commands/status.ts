@@ -1,32 +1,31 @@
 import type { Command } from 'commander';
-import { helpText } from '../../base/help.ts';
+import type { HelpText } from '../../base/help.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import { describeClusters } from '../render/cluster-table.ts';
 import { describeCluster } from '../render/status.ts';
 import { readClusterStates } from '../state/cluster-state.ts';
 import { findCluster, listClusters, OTHER_NAMESPACES_HINT } from '../state/find-cluster.ts';
-import { clusterCommand, operatorNamespaceOption, type Context, type OperatorFlags } from './context.ts';
+import { clusterCommand, type Context } from './context.ts';
+import { operatorNamespaceOption, type OperatorFlags } from './flags.ts';
 
 interface StatusFlags extends OperatorFlags {
   readonly allNamespaces?: boolean;
 }
 
+const HELP: HelpText = {
+  details:
+    'Changes nothing. Also checks the Secret of the seal key and whether the operator runs, if you may read them. With --output json and without CLUSTER it prints a list. It cannot see a deleted secret or a leaked seal key: docs/outage/disasters.md has the commands for those.',
+  examples: [
+    { comment: 'Show the cluster of this namespace', command: 'kubectl openbao status' },
+    { comment: 'List all clusters as JSON', command: 'kubectl openbao status -A -o json' },
+  ],
+};
+
 /** `kubectl openbao status`. */
 export function statusCommand({ connect, output, process }: Context): Command {
-  return clusterCommand('status', 'show members, seal, backups, and what needs attention')
+  return clusterCommand('status', 'show members, seal, backups, and what needs attention', HELP)
     .option('-A, --all-namespaces', 'list the clusters of all namespaces')
     .addOption(operatorNamespaceOption())
-    .addHelpText(
-      'after',
-      helpText({
-        details:
-          'Changes nothing. Also checks the Secret of the seal key and whether the operator runs, if you may read them. With --output json and without CLUSTER it prints a list. It cannot see a deleted secret or a leaked seal key: docs/outage/disasters.md has the commands for those.',
-        examples: [
-          { comment: 'Show the cluster of this namespace', command: 'kubectl openbao status' },
-          { comment: 'List all clusters as JSON', command: 'kubectl openbao status -A -o json' },
-        ],
-      }),
-    )
     .action(async (name: string | undefined, { allNamespaces = false, operatorNamespace }: StatusFlags) => {
       const access = await connect('read');
       const namespace = allNamespaces ? undefined : access.namespace;

@@ -1,5 +1,6 @@
 import { Option } from 'commander';
 import { shellWord } from '../../base/shell.ts';
+import { Failure } from '../../base/failure.ts';
 
 /** Values of kubectl's global flags by their long name, in the order given. */
 export type GlobalFlags = Readonly<Record<string, readonly string[] | undefined>>;
@@ -40,11 +41,18 @@ export function globalOptions(): Option[] {
   return NAMES.map(optionFor);
 }
 
-/** Rewrites the forms that kubectl accepts and Commander does not: a switch with an optional value, and `-n=name`. */
+/**
+ * Rewrites the forms that kubectl accepts and Commander does not: a switch with an optional value, and `-n=name`.
+ * @throws {Failure} `config` for `-v` without a level, as `backup-executor` takes it
+ */
 export function normalizeArguments(args: readonly string[]): string[] {
   const end = args.includes('--') ? args.indexOf('--') : args.length;
   return args.flatMap((arg, index) => {
     if (index >= end) return [arg];
+    if (arg === '-v' && !/^\d+$/.test(args[index + 1] ?? ''))
+      throw new Failure('config', "-v: is kubectl's log level, and needs a number", {
+        hint: 'To log each request, use --verbose.',
+      });
     if (SWITCHES.some((name) => arg === `--${name}`)) return [`${arg}=true`];
     return /^-[nsvo]=/.test(arg) ? [arg.slice(0, 2), arg.slice(3)] : [arg];
   });

@@ -2,11 +2,15 @@ import { readReport, type ReportedResult } from '../../api/report.ts';
 import type { CronJob, Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
-import type { Outcome } from '../../health/job-outcome.ts';
+import { problemOf, type Outcome } from '../../health/job-outcome.ts';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { shownSpecOf } from '../../model/shown-spec.ts';
 import type { Access } from '../connection/access.ts';
 import { readKubectl } from '../connection/kubectl.ts';
+import { findBackupCronJob } from '../state/cron-jobs.ts';
 import { adHocJob, stampOf, withJob } from './ad-hoc-job.ts';
-import { untilEnded, type Progress } from './wait-for-job.ts';
+import { untilEnded, failureOf, type Progress } from './wait-for-job.ts';
+import { withCopy } from './use-copy.ts';
 
 /** Milliseconds to wait for the pod to start. */
 const START_TIMEOUT = 60_000;
@@ -44,4 +48,30 @@ export function runForReport(
 export function reportInLog(log: string): ReportedResult | undefined {
   const lines = log.split('\n').filter((line) => /^([{}]$| {2,}["[\]{}])/.test(line));
   return readReport(lines.join('\n'));
+}
+
+/** What `doctor` has found out about the store of one copy. */
+export interface CopyCheck {
+  readonly name: string;
+  readonly check: ReportedResult | undefined;
+  readonly failure: Outcome['failure'];
+  readonly exitCode: number;
+}
+
+/** Runs `check` with the target of each copy, except where its pod would wait for a Secret forever. */
+export async function checkCopies(
+  access: Access,
+  cluster: Stored<OpenBaoCluster>,
+  progress: Progress,
+): Promise<CopyCheck[]> {
+  const { copies: known = [] } = cluster.status?.backup ?? {};
+  const checks: CopyCheck[] = [];
+  for (const { name } of shownSpecOf(cluster).backup?.copies ?? []) {
+    if (known.some((copy) => copy.name === name && copy.reason === 'CopyBlocked')) continue;
+    const job = checkJob(await findBackupCronJob(access, cluster), cluster.metadata.name);
+    const outcome = await runForReport(access, withCopy(job, cluster, { copy: name }), progress);
+    const exitCode = failureOf(outcome)?.exitCode ?? 0;
+    checks.push({ name, check: outcome.report, failure: problemOf(outcome), exitCode });
+  }
+  return checks;
 }

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { backupTable } from '../../api/backup-rows.ts';
+import { backupListing } from '../../api/backup-rows.ts';
 import type { CronJob } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
@@ -31,7 +31,7 @@ test('the Job has the settings of backups, and no flag that an older executor re
 
 test('the rows of the executor become a table with a header, which cannot control the terminal', () => {
   const rows = [{ id: 'pdmrkwfn', ...backup, raftIndex: 42, marks: ['latest', '\x1b[2J'] }];
-  expect(backupTable(listIn({ rows }).backups).split('\n')).toEqual([
+  expect(String(backupListing(listIn({ rows }).backups, false)).split('\n')).toEqual([
     'ID        FINISHED (UTC)       KIND            SIZE  INDEX  KEY',
     `pdmrkwfn  2026-12-18 03:00:01  scheduled    26.2 kB  42     ${key}  (latest)  ( [2J)`,
   ]);

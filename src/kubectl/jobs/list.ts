@@ -5,17 +5,17 @@ import type { ReportedResult } from '../../api/report.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { byKey } from '../../base/paths.ts';
-import type { CronJob, Job } from '../../kube/kinds.ts';
+import { Job, type CronJob } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { executorIn } from '../../health/job-failure.ts';
 import { jobFromCronJob } from '../../model/job-from-cron-job.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { findById, isShortId, shortId } from '../../archive/short-id.ts';
-import type { Access } from '../connection/access.ts';
+import { namesOf } from '../../model/names.ts';
+import type { Access, Reader } from '../connection/access.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
 import { stampOf, withCommand } from './ad-hoc-job.ts';
 import { runForReport } from './check.ts';
-import { readSourceJob } from './list-source.ts';
 import { withCopy, type CopyFlag } from './use-copy.ts';
 import { failureOf, type Progress } from './wait-for-job.ts';
 
@@ -116,7 +116,7 @@ export function readList(report: ReportedResult | undefined): BackupList {
 }
 
 /**
- * The key that a short ID stands for; any other text as it is. The status has too few backups to show that an ID is unique.
+ * The name that a short ID stands for; any other text as it is. The status has too few backups to show that an ID is unique.
  * @throws {Failure} `object-missing`; `config` with the candidates if several have the ID
  */
 export async function keyOf(
@@ -132,11 +132,42 @@ export async function keyOf(
     backups.map(({ key }) => key),
   );
   if (found !== undefined) return found;
-  throw new Failure(
-    'object-missing',
-    `--backup: no backup of ${cluster.metadata.name} has the ID ${keyOrId}`,
-    {
-      hint: 'kubectl openbao list shows the backups and their IDs.',
-    },
+  throw new Failure('object-missing', `no backup of ${cluster.metadata.name} has the ID ${keyOrId}`, {
+    hint: 'kubectl openbao list shows the backups and their IDs.',
+  });
+}
+
+/** What Kubernetes adds to a Job to find its pods. */
+const OF_ONE_JOB = /(^|\/)(controller-uid|job-name)$/;
+
+/** A Job to start from, and the flags that select its folder. */
+interface SourceJob {
+  readonly job: KubeManifest<Job>;
+  readonly flags: readonly string[];
+}
+
+/** While a cluster waits for `spec.initFrom` it has no CronJob, and only the operator's search knows how to read the backups. */
+async function readSourceJob(
+  { client }: Pick<Access<Reader>, 'client'>,
+  cluster: Stored<OpenBaoCluster>,
+): Promise<SourceJob | undefined> {
+  const { namespace, search: name } = namesOf(cluster);
+  const waits = cluster.status?.conditions?.some(
+    ({ type, status }) => type === 'Initialized' && status === 'False',
   );
+  const { metadata, spec } = (waits && (await client.get(Job, { namespace, name }))) || {};
+  if (spec === undefined) return undefined;
+  const own = (labels: Readonly<Record<string, string>> = {}): Record<string, string> =>
+    Object.fromEntries(Object.entries(labels).filter(([label]) => !OF_ONE_JOB.test(label)));
+  const template = {
+    ...spec.template,
+    metadata: { ...spec.template.metadata, labels: own(spec.template.metadata?.labels) },
+  };
+  return {
+    job: {
+      metadata: { namespace, name, labels: own(metadata?.labels) },
+      spec: { ...spec, selector: undefined, template },
+    },
+    flags: (executorIn({ spec })?.args ?? []).filter((flag) => /^--(namespace|cluster|as-of)=/.test(flag)),
+  };
 }

@@ -5,7 +5,8 @@ import { Job, Pod } from '../../kube/kinds.ts';
 import type { Ref, Stored } from '../../kube/object.ts';
 import { outcomeOf, podOf, problemOf, type Outcome } from '../../health/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
-import type { Words } from '../../base/words.ts';
+import { warning, type Words } from '../../base/words.ts';
+import { formatDuration } from '../../base/units.ts';
 import type { Access } from '../connection/access.ts';
 import { CoreEvent, listIfAllowed } from '../state/if-allowed.ts';
 import { findBlocker } from './blocking-pod.ts';
@@ -147,4 +148,32 @@ export function failureOf(outcome: Outcome): Failure | undefined {
 export function failureFrom({ code, message, hint }: Omit<ReportedFailure, 'exitCode'>): Failure {
   const known = code in FAILURES ? (code as FailureCode) : 'interrupted';
   return new Failure(known, message, hint === undefined ? {} : { hint });
+}
+
+/** Milliseconds of the longest timer: a longer one would fire at once. */
+const LONGEST_TIMER = 2 ** 31 - 1;
+
+/**
+ * Waits for something that runs in Kubernetes. Ctrl-C and the limit end only the waiting, which a warning says.
+ * @param what continues "stopped waiting, but"
+ * @throws {Failure} `interrupted` after `waitLimit` milliseconds
+ */
+export async function warnIfInterrupted<T>(
+  { log, signal: stop, waitLimit }: Progress & { readonly waitLimit?: number | undefined },
+  what: string,
+  wait: (progress: Progress) => Promise<T>,
+): Promise<T> {
+  const limits =
+    waitLimit === undefined ? [] : [AbortSignal.timeout(Math.min(Math.ceil(waitLimit), LONGEST_TIMER))];
+  const signal = AbortSignal.any([stop, ...limits]);
+  try {
+    return await wait({ log, signal });
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    log(warning(`stopped waiting, but ${what}`));
+    if (stop.aborted) throw error;
+    throw new Failure('interrupted', `--wait: there is no result after ${formatDuration(waitLimit ?? 0)}`, {
+      hint: 'kubectl openbao status shows how it ends. Do not start another one before that.',
+    });
+  }
 }

@@ -1,10 +1,10 @@
 import { words, toned, paragraph, type Words } from '../../base/words.ts';
-import type { WordedAdvice as Advice } from '../../advice/advice.ts';
+import type { WordedAdvice } from '../../advice/advice.ts';
+import { breakCommand, printable, wrap } from '../../base/layout.ts';
 import type { Unchecked } from '../diagnosis/overview.ts';
-import { breakCommand, printable, wrap } from './text.ts';
 
 /** The section "What needs attention": numbered problems, each with commands to copy. Empty without any. */
-export function describeAttention(attention: readonly Advice[]): Words[] {
+export function describeAttention(attention: readonly WordedAdvice[]): Words[] {
   const items = attention.flatMap(({ says, commands }, index) => [
     '',
     wrap(printable(says), 3, `${index + 1}.`),
@@ -14,7 +14,7 @@ export function describeAttention(attention: readonly Advice[]): Words[] {
 }
 
 /** Hints as rows of the status, whose labels have this width. */
-export function describeHints(hints: readonly Advice[], indent: number): string[] {
+export function describeHints(hints: readonly WordedAdvice[], indent: number): string[] {
   return hints.flatMap(({ says, commands }) => [
     wrap(printable(says), indent, 'Note'),
     ...commands.map((command) => breakCommand(command, ' '.repeat(indent + 2))),

@@ -1,8 +1,8 @@
 import { stringify } from 'yaml';
 import { RETIRED_PREFIX } from '../../api/cluster/unseal-rotation.ts';
 import { shellWord } from '../../base/shell.ts';
+import { breakCommand, WIDTH, wrap } from '../../base/layout.ts';
 import type { Card, CardSeal } from '../state/card.ts';
-import { breakCommand, WIDTH, wrap } from './text.ts';
 
 /** One step of a restore without Kubernetes. */
 export interface Step {
@@ -37,9 +37,9 @@ export function stepsOf(card: Card): Step[] {
     {
       title:
         (credentials.secret === undefined
-          ? 'Keys: those of a user who may read the bucket'
-          : `Keys: for the bucket those of the Secret ${credentials.secret}`) +
-        (seal.type === 'static' ? ', then the key file' : ''),
+          ? 'Bucket credentials of a user who may read it'
+          : `Bucket credentials from the Secret ${credentials.secret}`) +
+        (seal.type === 'static' ? ', then the seal key file' : ''),
       commands: keysFor(card),
     },
     {
@@ -76,7 +76,7 @@ export function stepsOf(card: Card): Step[] {
 }
 
 const UNSEAL: Step = {
-  title: 'When it prints "is sealed": in another terminal, once for each key needed',
+  title: 'When it prints "is sealed": in another terminal, once per unseal key',
   commands: ['docker exec -it bao bao operator unseal'],
 };
 

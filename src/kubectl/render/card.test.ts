@@ -4,12 +4,12 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { dataOfKeys, formatSealKeyFile } from '../../seal-keys/key-file.ts';
 import { CronJob, Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
+import { WIDTH } from '../../base/layout.ts';
 import type { Access, Reader } from '../connection/access.ts';
 import { readCard, type Card } from '../state/card.ts';
 import { apiWith, stateOf } from '../testing/states.ts';
 import { stepsOf } from './card-steps.ts';
 import { describeCard } from './card.ts';
-import { WIDTH } from './text.ts';
 
 const { cluster: recorded, pods } = stateOf('prod');
 

@@ -2,9 +2,9 @@ import { formatDuration } from '../../base/units.ts';
 import { describeSealKeys } from '../../seal-keys/needed.ts';
 import { describeDoubt } from '../../health/doubts.ts';
 import type { RehearsalStatus } from '../../health/rehearsals.ts';
+import { breakCommand, WIDTH, wrap } from '../../base/layout.ts';
 import type { Card, CardSeal } from '../state/card.ts';
 import { kubernetesStepOf, stepsOf } from './card-steps.ts';
-import { breakCommand, WIDTH, wrap } from './text.ts';
 
 /** Width of the label column. */
 const LABEL = 12;

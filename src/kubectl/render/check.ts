@@ -3,8 +3,8 @@ import type { Inventory, ReportedResult } from '../../api/report.ts';
 import { describeWouldDelete } from '../../api/would-delete.ts';
 import { sentence } from '../../base/failure.ts';
 import { words, toned, paragraph, type Words } from '../../base/words.ts';
-import type { CopyCheck } from '../jobs/check-copies.ts';
-import { printable } from './text.ts';
+import { printable } from '../../base/layout.ts';
+import type { CopyCheck } from '../jobs/check.ts';
 
 const OK = words`${toned('good', 'ok')}      `;
 const WARN = words`${toned('warning', 'warn')}    `;

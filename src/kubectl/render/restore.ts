@@ -3,9 +3,12 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { formatBytes } from '../../base/units.ts';
 import type { Stored } from '../../kube/object.ts';
 import { pendingInit } from '../../advice/on-init.ts';
-import { hasOtherData, warningsAbout, type SelectedBackup } from '../state/choose-backup.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
-import { ageOf, wrap } from './text.ts';
+import { shortId } from '../../archive/short-id.ts';
+import { wrap } from '../../base/layout.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import { warningsAbout, isOfOtherCluster, type SelectedBackup } from '../state/choose-backup.ts';
+import { ageOf } from './age.ts';
 
 /** Describes what a restore will do, before the user confirms it. */
 export function describeRestore(
@@ -22,6 +25,7 @@ export function describeRestore(
       0,
     ),
     '',
+    ...describeId(source.key),
     ...describeBackup({ source, known }, now),
     ...describeCopy(cluster, source.copy),
     ...(source.asOf === undefined
@@ -37,6 +41,11 @@ export function describeRestore(
       'Undo',
     ),
   ].join('\n');
+}
+
+/** Snapshots of other tools have no ID. */
+function describeId(key = ''): string[] {
+  return parseObjectKey(key) === undefined ? [] : [wrap(shortId(key), 10, 'ID')];
 }
 
 function describeBackup({ source, known }: SelectedBackup, now: Date): string[] {
@@ -67,6 +76,8 @@ function describeCopy({ status }: Stored<OpenBaoCluster>, name: string | undefin
 
 function warningsOf(cluster: Stored<OpenBaoCluster>, key: string | undefined): string[] {
   if (key === undefined) return [];
-  const other = hasOtherData(key, cluster) ? ['it has another cluster ID than the present data'] : [];
+  const other = isOfOtherCluster(key, cluster.status?.clusterId)
+    ? ['it has another cluster ID than the present data']
+    : [];
   return [...warningsAbout(key, cluster.status?.backup), ...other];
 }

@@ -2,12 +2,12 @@ import { describe, expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
+import { breakCommand, WIDTH } from '../../base/layout.ts';
 import { overviewOf, type Overview } from '../diagnosis/overview.ts';
 import { readClusterStates, type ClusterState } from '../state/cluster-state.ts';
 import { apiWith, changedCluster, RECORDED, stateOf } from '../testing/states.ts';
 import { describeClusters } from './cluster-table.ts';
 import { describeCluster } from './status.ts';
-import { breakCommand, WIDTH } from './text.ts';
 
 const operatorNamespace = 'openbao-system';
 const FROM_MEMBER = 'kubectl openbao seal-key load --for=prod';
@@ -406,7 +406,7 @@ test('external servers are shown with their state, and with the commands for a r
     },
     status: {
       ...{ members: '3/3', version: '2.6.2', leader: 'http://openbao-internal:8200 (10.0.0.7)' },
-      backup: { loginAudience: 'a' },
+      backup: { loginAudience: 'a', loginProblem: 'OpenBao refuses the login of backups. Create it' },
       observedGeneration: 1,
       conditions: [
         { type: 'Ready', status: 'True', reason: 'Serving', message: '', lastTransitionTime },

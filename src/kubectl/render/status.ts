@@ -5,9 +5,10 @@ import { absenceOf } from '../../model/members.ts';
 import { isFailing, type CopyStatus } from '../../health/copies.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { joinWords, type Words } from '../../base/words.ts';
+import { printable, wrap } from '../../base/layout.ts';
 import type { Backups, Overview, ShownMember } from '../diagnosis/overview.ts';
 import { describeAttention, describeHints, describeUnchecked } from './attention.ts';
-import { ageOf, printable, wrap } from './text.ts';
+import { ageOf } from './age.ts';
 
 /** Width of the label column. */
 const LABEL = 10;

@@ -7,7 +7,7 @@ import { markedKeys } from '../../seal-keys/volume-keys.ts';
 import type { Survey, SurveyedMember } from './survey.ts';
 
 const KEY_HINT =
-  'Restart no member: it may have the only copy of the key. Put it back with kubectl openbao seal-key load.';
+  'Restart no member: it may have the only copy of the seal key. Put it back with kubectl openbao seal-key load.';
 
 /**
  * Verifies that survivors with a static seal can unseal after their restart, and empty members after joining.

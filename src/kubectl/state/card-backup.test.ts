@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { BackupMade } from '../../health/history.ts';
-import { backupForCard as chooseFor } from './card-backup.ts';
-import { wasPassedOver } from './may-be-empty.ts';
+import { backupForCard as chooseFor, wasPassedOver } from './card-backup.ts';
 
 const made = (day: number, kind: BackupMade['kind'], id: string): BackupMade =>
   ({

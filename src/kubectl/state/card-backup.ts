@@ -4,8 +4,15 @@ import type { ReportedDoubt } from '../../api/report.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { backupName } from '../../history/acceptance.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { BackupMade } from '../../health/history.ts';
+import {
+  hasSeveralPredecessors,
+  isOfCluster,
+  type BackupMade,
+  type BackupStatus,
+} from '../../health/history.ts';
 import { restoreAfter } from '../../model/restores.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import { isOfOtherCluster } from './choose-backup.ts';
 
 /** The backup on a card, and what speaks against it. */
 export interface CardBackup {
@@ -50,4 +57,17 @@ function withSealKeys(made: BackupMade, initFrom: ClusterStatus['initFrom']): Ba
   if (made.sealKeyId !== undefined || made.key !== initFrom?.backup) return made;
   const [sealKeyId, rootSealKeyId] = initFrom.sealKeyIds ?? [];
   return { ...made, sealKeyId, rootSealKeyId };
+}
+
+/** Whether a backup may be of a cluster that was recreated empty. Until a person has decided, only a single predecessor is not. */
+export function mayBeOfEmptyCluster(status: BackupStatus, key: string): boolean {
+  const { predecessor } = status;
+  if (predecessor === undefined) return false;
+  const { clusterId } = parseObjectKey(predecessor.backup) ?? {};
+  return hasSeveralPredecessors(status) || (key !== predecessor.backup && !isOfCluster(key, clusterId));
+}
+
+/** Whether a backup has other data than a cluster that has started from `spec.initFrom`. */
+export function wasPassedOver(status: ClusterStatus | undefined, key: string): boolean {
+  return status?.initFrom?.backup !== undefined && isOfOtherCluster(key, status.clusterId);
 }

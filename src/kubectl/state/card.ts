@@ -23,13 +23,13 @@ import { digestOf, keyIn, retiredKeysIn } from '../../seal-keys/keys.ts';
 import { imageIn } from '../../model/server-pod.ts';
 import { Pod, type Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { kubectlCommand, type Access, type Reader } from '../connection/access.ts';
+import { action, commandOf } from '../../advice/actions.ts';
+import type { Access, Reader } from '../connection/access.ts';
 import { Redactor, redactSealOptions } from '../redaction/redact.ts';
 import { MEMBER_PODS } from './cluster-state.ts';
-import { backupForCard, type CardBackup } from './card-backup.ts';
+import { backupForCard, mayBeOfEmptyCluster, wasPassedOver, type CardBackup } from './card-backup.ts';
 import { findBackupCronJob } from './cron-jobs.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
-import { mayBeOfEmptyCluster, wasPassedOver } from './may-be-empty.ts';
 
 /** What a restore without Kubernetes needs. It has no secrets. */
 export interface Card {
@@ -144,7 +144,7 @@ async function latestIn(resource: Stored<OpenBaoCluster>, access: Access<Reader>
     'config',
     `the cluster ${cluster} has no verified backup yet, so there is nothing to put on a card`,
     {
-      hint: `Back up first: ${kubectlCommand(access, `openbao backup ${cluster} --wait`)}`,
+      hint: `Back up first: ${commandOf(action('backUp', { cluster }), access.typed)}`,
     },
   );
 }

@@ -5,12 +5,19 @@ import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { Stored } from '../../kube/object.ts';
 import { findCopy } from '../../health/copies.ts';
-import { failedRuns, hasSeveralPredecessors, regularBackups, type BackupMade } from '../../health/history.ts';
+import {
+  failedRuns,
+  hasSeveralPredecessors,
+  regularBackups,
+  isOfCluster,
+  type BackupMade,
+} from '../../health/history.ts';
 import { describeDoubt } from '../../health/doubts.ts';
 import { REPORT_LOST } from '../../health/job-outcome.ts';
 import { restoreAfter } from '../../model/restores.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
+import { shortId } from '../../archive/short-id.ts';
 
 type BackupStatus = NonNullable<NonNullable<OpenBaoCluster['status']>['backup']>;
 
@@ -38,9 +45,9 @@ export interface SelectedBackup {
 }
 
 /**
- * The backup to restore. The latest is named by its key, so a backup made while the user reads the question does not replace it. A time
+ * The backup to restore. The latest gets its full name, so a backup made while the user reads the question does not replace it. A time
  * is left to the executor, since `recent` may have gaps. A pre-restore backup is never the latest: it has the data that was replaced.
- * @throws {Failure} `config` for an invalid time, for a time with a key, if the bucket is empty, and with the candidates if the latest
+ * @throws {Failure} `config` for an invalid time, for a time with `--backup`, if the bucket is empty, and with the candidates if the latest
  * backup is in doubt
  */
 export function chooseBackup(
@@ -75,12 +82,21 @@ export function requireNotDiscarded(
     'config',
     `nothing was restored, because the latest backup may have data that was discarded: ${cause}`,
     {
-      hint: `Choose a backup:\n  --backup=${shellWord(key)}\n      the latest\n  ${flagsOf(later)}\n      restored after it`,
+      hint: `Choose a backup:\n  ${backupFlag(key)}\n      the latest\n  ${flagsOf(later)}\n      restored after it`,
     },
   );
 }
 
-/** The flags of `restore` that select the same backup. */
+/** The ID of a backup, or its name if that is not one of ours, which `list` does not show. */
+function labelOf(key: string): string {
+  return parseObjectKey(key) === undefined ? key : shortId(key);
+}
+
+function backupFlag(key: string): string {
+  return `--backup=${shellWord(labelOf(key))}`;
+}
+
+/** The flags of `restore` that select the same backup. They have its full name: it may be in the folder of another cluster. */
 function flagsOf({ spec, status }: OpenBaoRestore): string {
   const copy = spec?.source?.copy;
   return `--backup=${shellWord(status?.key ?? '')}${copy === undefined ? '' : ` --copy=${copy}`}`;
@@ -136,19 +152,13 @@ function leftToExecutor(status: BackupStatus): SelectedBackup {
   return { source: {}, known: predecessor && newest };
 }
 
-/** Whether a backup is of another OpenBao than the cluster's present data, as those from before a restore may be. */
-export function hasOtherData(key: string, { status }: Pick<OpenBaoCluster, 'status'>): boolean {
-  const { clusterId } = parseObjectKey(key) ?? {};
-  return clusterId !== undefined && status?.clusterId?.startsWith(clusterId) === false;
-}
-
 /** What the executor has found against the latest backup, or why its verdict may be out of date. */
 function doubtAboutLatest(status: BackupStatus): string | undefined {
   const { verdict } = status;
   const held = lossIn(status);
   if (held !== undefined) return `the latest backup may have lost data: ${held.message}`;
   if (verdict?.doubt !== undefined)
-    return `the latest backup, ${verdict.latest}, ${describeDoubt(verdict.doubt, verdict.latest)}`;
+    return `the latest backup, ${labelOf(verdict.latest)}, ${describeDoubt(verdict.doubt, verdict.latest)}`;
   if (isReportLost(status))
     return 'the report of the last run was lost: the latest backup may be missing below, or may have lost data';
   if (failedRuns(status).cause === 'backup-unusable')
@@ -158,7 +168,7 @@ function doubtAboutLatest(status: BackupStatus): string | undefined {
 
 function damageOfLatest({ unusable, lastSuccess }: BackupStatus): string | undefined {
   return unusable?.reason === 'BackupDamaged' && lastSuccess !== undefined
-    ? `the latest backup, ${unusable.backup}, is damaged`
+    ? `the latest backup, ${labelOf(unusable.backup)}, is damaged`
     : undefined;
 }
 
@@ -198,7 +208,7 @@ function isDamaged(key: string, { rehearsal, damaged = [] }: BackupStatus): bool
 }
 
 function requireUndamaged(key: string, status: BackupStatus): string {
-  if (isDamaged(key, status)) throw ambiguous(`a rehearsal found ${key} damaged`, status);
+  if (isDamaged(key, status)) throw ambiguous(`a rehearsal found ${labelOf(key)} damaged`, status);
   return key;
 }
 
@@ -215,7 +225,7 @@ function ambiguous(reason: string, status: BackupStatus): Failure {
     ...regularBackups(status).map(({ key }) => key),
   ].filter((key) => key !== undefined);
   const candidates = [...new Set(keys)].flatMap((key) => [
-    `  --backup=${shellWord(key)}`,
+    `  ${backupFlag(key)}`,
     ...factsAbout(key, status).map((fact) => `      ${fact}`),
   ]);
   const older = hasSeveralPredecessors(status) ? ['kubectl openbao list shows the older backups too.'] : [];
@@ -226,10 +236,14 @@ function ambiguous(reason: string, status: BackupStatus): Failure {
   });
 }
 
+function timeOf(key: string, status: BackupStatus): string | undefined {
+  return byKey(key, status).known?.time ?? parseObjectKey(key)?.time.toISOString();
+}
+
 function factsAbout(key: string, status: BackupStatus): string[] {
   const { predecessor, retentionHeld } = status;
   const isOfPredecessor = key === predecessor?.backup;
-  const time = isOfPredecessor ? predecessor.time : byKey(key, status).known?.time;
+  const time = isOfPredecessor ? predecessor.time : timeOf(key, status);
   return [
     ...(time === undefined ? [] : [`made at ${time}`]),
     ...(key === retentionHeld?.lastGood ? ['the last backup that has the lost data'] : []),
@@ -274,6 +288,13 @@ function unusableWarnings(key: string, status: BackupStatus): string[] {
   const { unusable, lastSuccess } = status;
   if (unusable === undefined) return [];
   const problem = unusable.reason === 'BackupMissing' ? 'is gone from the bucket' : 'is damaged';
-  if (key === lastSuccess?.key) return [`a newer backup, ${unusable.backup}, ${problem}`];
+  if (key === lastSuccess?.key) return [`a newer backup, ${labelOf(unusable.backup)}, ${problem}`];
   return key === unusable.backup && !isDamaged(key, status) ? [`it ${problem}`] : [];
+}
+
+/** Whether a backup is known to be of another OpenBao, as those from before a restore may be. */
+export function isOfOtherCluster(key: string, clusterId: string | undefined): boolean {
+  return (
+    clusterId !== undefined && parseObjectKey(key)?.clusterId !== undefined && !isOfCluster(key, clusterId)
+  );
 }

@@ -1,29 +1,19 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { clusterSpecSchema } from '../../api/cluster/spec.ts';
-import type { OpenBaoRestore } from '../../api/restore.ts';
 import { Pod } from '../../kube/kinds.ts';
 import type { KubeObject, Stored } from '../../kube/object.ts';
 import { namesOf } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
-import { sealKeysOf, type SealKeys } from '../../seal-keys/keys.ts';
+import { sealKeysOf } from '../../seal-keys/keys.ts';
+import { shownSpecOf } from '../../model/shown-spec.ts';
+import type { ObservedCluster } from '../../advice/subject.ts';
 import { flagsTo, type Access, type Reader } from '../connection/access.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
 import { readOperatorStates, type OperatorState } from './operator.ts';
-import { shownSpecOf } from '../../model/shown-spec.ts';
 
-/** A cluster and its related objects, as far as the user may read them. */
-export interface ClusterState {
-  readonly cluster: Stored<OpenBaoCluster>;
-  readonly pods: readonly Stored<Pod>[];
-  readonly restores: readonly Stored<OpenBaoRestore>[];
-  /** The keys in the Secret of a static seal; undefined with another seal, and before initialization. */
-  readonly sealKeys?: SealKeys | 'forbidden' | undefined;
-  /** Whether the manifest has no logins, and the Secret of the first administrator does not exist. */
-  readonly lacksAdminSecret?: boolean | undefined;
+/** A cluster and its related objects, with the state of its operator. */
+export interface ClusterState extends ObservedCluster {
   readonly operator: OperatorState;
-  /** Kinds that the user may not list. */
-  readonly unseen: readonly string[];
-  readonly now: Date;
   /** Flags for the suggested commands. */
   readonly typed: readonly string[];
 }

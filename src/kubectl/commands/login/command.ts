@@ -1,7 +1,7 @@
-import { Command, Option } from 'commander';
+import { Option, type Command } from 'commander';
 import { isExternal, type OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { asFailure, Failure, sentence } from '../../../base/failure.ts';
-import { helpText } from '../../../base/help.ts';
+import type { HelpText } from '../../../base/help.ts';
 import { printable } from '../../../base/layout.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { ADMIN } from '../../../model/administrator.ts';
@@ -11,7 +11,7 @@ import { kubectlCommand, type Access } from '../../connection/access.ts';
 import type { Progress } from '../../jobs/wait-for-job.ts';
 import { forwardTo, type Endpoint } from '../../live/port-forward.ts';
 import { findCluster } from '../../state/find-cluster.ts';
-import { clusterArgument, type Context } from '../context.ts';
+import { clusterArgument, newCommand, type Context } from '../context.ts';
 import { passwordAdvice } from './emergency-advice.ts';
 import { checkEmergencyLogin, requestEmergencyToken } from './emergency.ts';
 import { REVOKE_TIMEOUT, revokeAdminToken, revokeEmergencyToken, senderTo } from './session.ts';
@@ -19,7 +19,7 @@ import { runInSession, type Session } from './shell.ts';
 import { logIn, NeedsMfa, readPassword } from './token.ts';
 import { openTunnel } from './tunnel.ts';
 
-const HELP = helpText({
+const HELP: HelpText = {
   details:
     'Forwards a port, logs in as the administrator, and starts your shell with BAO_ADDR, BAO_CACERT and BAO_TOKEN. When the shell ' +
     `exits, the token is revoked and the port is closed. With --emergency, the operator gives you a token for ${EMERGENCY_MINUTES} minutes instead, and records an event ` +
@@ -30,7 +30,7 @@ const HELP = helpText({
     { comment: 'Connect, and then run bao login yourself', command: 'kubectl openbao login --connect-only' },
     { comment: 'When no administrator can log in', command: 'kubectl openbao login --emergency' },
   ],
-});
+};
 
 interface Flags {
   readonly connectOnly?: boolean;
@@ -40,8 +40,7 @@ interface Flags {
 
 /** `kubectl openbao login`. */
 export function loginCommand(context: Context): Command {
-  return new Command('login')
-    .description('start a shell in which bao is logged in')
+  return newCommand('login', 'start a shell in which bao is logged in', HELP)
     .usage('[options] [CLUSTER] [-- COMMAND...]')
     .addArgument(clusterArgument())
     .argument('[COMMAND...]', 'after --: what to run instead of a shell')
@@ -57,7 +56,6 @@ export function loginCommand(context: Context): Command {
         'secret',
       ]),
     )
-    .addHelpText('after', HELP)
     .action(async (_name: unknown, _command: unknown, flags: Flags, { args }: Command) => {
       const { name, command } = splitOperands(args, context.process.argv);
       if (command.length === 0) refuseCapturedShell(context.process);

@@ -9,9 +9,9 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { namesOf } from '../../../model/names.ts';
 import { isFinal, nextKeyName, REQUESTED, type Rotation } from '../../../seal-keys/rotation.ts';
 import { keyIdIn, retiredKeysIn, rotationIn } from '../../../seal-keys/keys.ts';
+import { action, commandOf } from '../../../advice/actions.ts';
 import { kubectlCommand, type Access } from '../../connection/access.ts';
-import { warnIfInterrupted } from '../../jobs/interrupted.ts';
-import type { Progress } from '../../jobs/wait-for-job.ts';
+import { warnIfInterrupted, type Progress } from '../../jobs/wait-for-job.ts';
 import { notifyOperator } from './secret.ts';
 
 type Cluster = Stored<OpenBaoCluster>;
@@ -60,9 +60,9 @@ function lostRotation({ status }: Cluster, secret: Stored<Secret> | undefined): 
 
 /** What a paused cluster waits for, with the command. */
 export function describePause(access: Pick<Access, 'typed'>, { metadata }: Cluster): string {
-  const resume = kubectlCommand(
-    access,
-    `patch openbaocluster ${metadata.name} --type=merge --patch='{"spec":{"paused":false}}'`,
+  const resume = commandOf(
+    action('patchSpec', { cluster: metadata.name, spec: { paused: false } }),
+    access.typed,
   );
   return `spec.paused is true, and the old key is not replaced before you run: ${resume}`;
 }
@@ -79,7 +79,7 @@ export function followRotation(
 ): Promise<RotationResult> {
   const cancel = kubectlCommand(access, `delete secret ${nextKeyName(namesOf(cluster))}`);
   const what = `the rotation continues. Keep its file. Only while it is Pending, this cancels it: ${cancel}`;
-  return warnIfInterrupted(progress, what, logSteps(access, cluster, to, progress));
+  return warnIfInterrupted(progress, what, (waiting) => logSteps(access, cluster, to, waiting));
 }
 
 async function logSteps(

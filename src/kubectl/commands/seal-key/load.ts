@@ -1,11 +1,9 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { backupListing } from '../../../api/backup-rows.ts';
-import { choiceAnnotation } from '../../../api/cluster/init-from.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { digestOf } from '../../../base/digest.ts';
 import { Failure } from '../../../base/failure.ts';
-import { helpText } from '../../../base/help.ts';
-import { shellWord } from '../../../base/shell.ts';
+import type { HelpText } from '../../../base/help.ts';
 import { sleep } from '../../../base/time.ts';
 import { isRefusal } from '../../../kube/failure.ts';
 import type { Stored } from '../../../kube/object.ts';
@@ -21,12 +19,13 @@ import { LOADED } from '../../../seal-keys/keys.ts';
 import { inKnownEncoding, keysAfterLoad } from '../../../seal-keys/load.ts';
 import { keysOfSecret, managerOf, type FoundKeys, type SealKeyState } from '../../../seal-keys/state.ts';
 import { warning, words } from '../../../base/words.ts';
-import { kubectlCommand, type Access } from '../../connection/access.ts';
 import { reportsMissingKey } from '../../../advice/on-seal-keys.ts';
+import { action, commandOf } from '../../../advice/actions.ts';
+import { kubectlCommand, type Access } from '../../connection/access.ts';
 import { listBackups } from '../../jobs/list.ts';
 import type { Progress } from '../../jobs/wait-for-job.ts';
 import { listClusters } from '../../state/find-cluster.ts';
-import type { Context } from '../context.ts';
+import { newCommand, type Context } from '../context.ts';
 import { describeLoad, loadFailure, type LoadedKeys } from './describe-load.ts';
 import {
   keysOfMember,
@@ -44,33 +43,30 @@ interface LoadFlags {
   readonly add?: boolean;
 }
 
+const HELP: HelpText = {
+  details:
+    'Also works before the OpenBaoCluster exists. Refuses keys that do not open the data, and keeps every key that is in the Secret already.',
+  examples: [
+    {
+      comment: 'The Secret is deleted, and a member still runs',
+      command: 'kubectl openbao seal-key load',
+    },
+    {
+      comment: 'Give a saved key to a cluster with another name',
+      command: 'kubectl openbao seal-key load bao-seal-key.yaml --for copy',
+    },
+  ],
+};
+
 /** `kubectl openbao seal-key load`. */
 export function sealKeyLoadCommand({ connect, output, process, log, signal }: Context): Command {
-  return new Command('load')
-    .description('put the seal keys into their Secret, from a file or a running member')
+  return newCommand('load', 'put the seal keys into their Secret, from a file or a running member', HELP)
     .argument('[FILE]', 'the file of seal-key save; without it, the keys are taken from a running member')
     .option(
       '--for <cluster>',
       'name of the OpenBaoCluster; default: the name in the file, or the only cluster',
     )
     .option('--add', 'keep the current key, and add those of the file for a restore from another cluster')
-    .addHelpText(
-      'after',
-      helpText({
-        details:
-          'Also works before the OpenBaoCluster exists. Refuses keys that do not open the data, and keeps every key that is in the Secret already.',
-        examples: [
-          {
-            comment: 'The Secret is deleted, and a member still runs',
-            command: 'kubectl openbao seal-key load',
-          },
-          {
-            comment: 'Give a saved key to a cluster with another name',
-            command: 'kubectl openbao seal-key load bao-seal-key.yaml --for copy',
-          },
-        ],
-      }),
-    )
     .action(async (path: string | undefined, flags: LoadFlags) => {
       const file = path === undefined ? undefined : { ...readSealKeyFile(path), source: path };
       const access = await connect('change');
@@ -212,13 +208,17 @@ async function showOlderBackups(
   const newest = opened.findLast(({ kind }) => kind !== 'pre-restore');
   if (newest === undefined) return;
   const { metadata } = cluster;
-  const choice = shellWord(`${choiceAnnotation(metadata)}=${newest.key}`);
+  const choose = action('chooseFirstBackup', {
+    cluster: metadata.name,
+    uid: metadata.uid,
+    backup: newest.key,
+  });
   const shown = backupListing(opened.slice(-SHOWN), isTerminal);
   log(words`${source} opens ${opened.length} older backup(s). The newest:\n${shown}`);
   log(
     'If the newer file is lost, start with one of them, without what was written since. Choose it, and then load this file again:',
   );
-  log(`  ${kubectlCommand(access, `annotate openbaocluster ${metadata.name} --overwrite ${choice}`)}`);
+  log(`  ${commandOf(choose, access.typed)}`);
 }
 
 /** Milliseconds between two reads of the status. */

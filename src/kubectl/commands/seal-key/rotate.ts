@@ -11,7 +11,7 @@ import {
   type KeyEntries,
 } from '../../../seal-keys/key-file.ts';
 import { Failure } from '../../../base/failure.ts';
-import { helpText } from '../../../base/help.ts';
+import type { HelpText } from '../../../base/help.ts';
 import { writeNewFile } from '../../../base/new-file.ts';
 import { confirm, type Question } from '../../../base/prompt.ts';
 import { isRefusal } from '../../../kube/failure.ts';
@@ -22,6 +22,7 @@ import { manualKeyField, nextKeyName, REQUESTED } from '../../../seal-keys/rotat
 import { digestOf, keyIdIn } from '../../../seal-keys/keys.ts';
 import { isNextKeySet, keysOfBackups, managerOf } from '../../../seal-keys/state.ts';
 import { warning, type Words } from '../../../base/words.ts';
+import { action, commandOf } from '../../../advice/actions.ts';
 import { kubectlCommand, type Access } from '../../connection/access.ts';
 import type { Progress } from '../../jobs/wait-for-job.ts';
 import { findCluster } from '../../state/find-cluster.ts';
@@ -30,27 +31,25 @@ import { describePause, followRotation, readRotationState, type RotationResult }
 import { notifyOperator } from './secret.ts';
 import { readSealKeyFile } from './read.ts';
 
+const HELP: HelpText = {
+  details:
+    'Writes the file, and waits until you have saved it. The operator does the rest, also if you close the terminal. Members restart twice.',
+  examples: [
+    {
+      comment: 'Replace a key that has leaked',
+      command: 'kubectl openbao seal-key rotate --file new-seal-key.yaml',
+    },
+  ],
+};
+
 /** `kubectl openbao seal-key rotate`. */
 export function sealKeyRotateCommand({ connect, process, output, log, signal }: Context): Command {
-  return clusterCommand('rotate', 'replace the seal key, and re-encrypt with the new one')
+  return clusterCommand('rotate', 'replace the seal key, and re-encrypt with the new one', HELP)
     .option(
       '--file <path>',
       'new file for the new key and all earlier ones; without it, only follow a rotation',
     )
     .option('--yes', 'do not ask whether the file is saved')
-    .addHelpText(
-      'after',
-      helpText({
-        details:
-          'Writes the file, and waits until you have saved it. The operator does the rest, also if you close the terminal. Members restart twice.',
-        examples: [
-          {
-            comment: 'Replace a key that has leaked',
-            command: 'kubectl openbao seal-key rotate --file new-seal-key.yaml',
-          },
-        ],
-      }),
-    )
     .action(
       async (name: string | undefined, { file, yes }: { readonly file?: string; readonly yes?: boolean }) => {
         const access = await connect('change');
@@ -146,7 +145,7 @@ function requireKey(
     'config',
     `Secret ${namesOf(cluster).unsealKey} does not have the key that the data needs`,
     {
-      hint: `Put it back first: ${kubectlCommand(access, `openbao seal-key load --for=${cluster.metadata.name}`)}`,
+      hint: `Put it back first: ${commandOf(action('loadSealKey', { cluster: cluster.metadata.name }), access.typed)}`,
     },
   );
 }

@@ -7,7 +7,7 @@ import {
   type KeyEntries,
 } from '../../../seal-keys/key-file.ts';
 import { digestOf } from '../../../base/digest.ts';
-import { helpText } from '../../../base/help.ts';
+import type { HelpText } from '../../../base/help.ts';
 import { writeNewFile } from '../../../base/new-file.ts';
 import { nextKeyName } from '../../../seal-keys/rotation.ts';
 import {
@@ -19,27 +19,25 @@ import {
   type SealKeyState,
 } from '../../../seal-keys/state.ts';
 import { warning } from '../../../base/words.ts';
+import { wrap } from '../../../base/layout.ts';
 import type { Access, Reader } from '../../connection/access.ts';
-import { wrap } from '../../render/text.ts';
 import { findCluster } from '../../state/find-cluster.ts';
 import { readSecretIfAllowed } from '../../state/if-allowed.ts';
 import { clusterCommand, type Context } from '../context.ts';
 import { keysOfMember, memberKeyReader, readSealKeyState, type ReadMemberKeys } from './read.ts';
 
+const HELP: HelpText = {
+  details:
+    'Takes the keys from their Secret, or from a running member if that is gone or wrong. The file is a manifest of the Secret. Keep it outside of Kubernetes, and apart from the backups.',
+  examples: [
+    { comment: 'Save the seal key', command: 'kubectl openbao seal-key save --file bao-seal-key.yaml' },
+  ],
+};
+
 /** `kubectl openbao seal-key save`. */
 export function sealKeySaveCommand({ connect, output, log, signal }: Context): Command {
-  return clusterCommand('save', 'write all seal keys to a new file')
+  return clusterCommand('save', 'write all seal keys to a new file', HELP)
     .requiredOption('--file <path>', 'the file to create; an existing one is never overwritten')
-    .addHelpText(
-      'after',
-      helpText({
-        details:
-          'Takes the keys from their Secret, or from a running member if that is gone or wrong. The file is a manifest of the Secret. Keep it outside of Kubernetes, and apart from the backups.',
-        examples: [
-          { comment: 'Save the seal key', command: 'kubectl openbao seal-key save --file bao-seal-key.yaml' },
-        ],
-      }),
-    )
     .action(async (name: string | undefined, { file }: { readonly file: string }) => {
       const access = await connect('read');
       const cluster = await findCluster(access, name);

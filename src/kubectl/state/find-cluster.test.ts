@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { Words } from '../../base/words.ts';
-import { findAppliedCluster } from './applied-cluster.ts';
+import { findAppliedCluster } from './find-cluster.ts';
 
 /** @param observed the generation in the status at each request; the last one stays */
 async function find(...observed: number[]): Promise<object> {

@@ -1,5 +1,3 @@
-export { breakCommand, printable, table, WIDTH, wrap } from '../../base/layout.ts';
-
 const UNITS: readonly (readonly [name: string, milliseconds: number])[] = [
   ['d', 86_400_000],
   ['h', 3_600_000],

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { CronJob } from '../../kube/kinds.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
 import { apiWith, stateOf } from '../testing/states.ts';
-import { findAppliedCronJob } from './applied-retention.ts';
+import { findAppliedCronJob } from './cron-jobs.ts';
 
 const pinned = ['kqzmtbxw'];
 const LIMIT = { BACKUP_RETENTION_MAX_COUNT: '3' };

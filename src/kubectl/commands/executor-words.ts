@@ -1,0 +1,76 @@
+import type { Command } from 'commander';
+import type { Setting } from '../../api/setting.ts';
+import { SETTINGS } from '../../api/settings.ts';
+import { Failure } from '../../base/failure.ts';
+import { ACCEPTED } from '../../health/history.ts';
+
+/** What to do in Kubernetes in place of a command that only `backup-executor` has. */
+const COMMANDS = new Map([
+  [
+    'rehearse',
+    'Set spec.backup.rehearsal. To rehearse now: kubectl create job --from=cronjob/CLUSTER-rehearsal rehearse-now',
+  ],
+  [
+    'verify',
+    'Each backup is verified as it is made, and again by spec.backup.rehearsal: see kubectl openbao status.',
+  ],
+  ['copy', 'Add the store to spec.backup.copies. kubectl openbao status shows each copy.'],
+  ['prune', 'Each backup applies spec.backup.retention. kubectl openbao doctor shows what it would delete.'],
+]);
+
+const IN_SPEC =
+  'The plugin takes the store and the login from the OpenBaoCluster, which you name as an argument.';
+
+/** The same for the flags of each command. */
+const FLAGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  restore: {
+    '--dry-run':
+      'Leave out --yes: restore shows what it would replace, and changes nothing until you confirm.',
+    '--force': 'Apply an OpenBaoRestore with spec.force: true.',
+    '--skip-backup': 'Apply an OpenBaoRestore with spec.preRestoreSnapshot: false.',
+    '--test':
+      'To try a backup, start another cluster from it with spec.initFrom, or set spec.backup.rehearsal.',
+    '--take-over': "Leave it out: an OpenBaoRestore is always for the cluster's own servers.",
+    '--token-file': 'Put the token into a Secret, and name that with --token-secret.',
+  },
+  recover: {
+    '--token-file': 'Set BAO_TOKEN, or run bao login.',
+    '--address': 'Set BAO_ADDR.',
+    '--ca-file': 'Set BAO_CACERT.',
+  },
+};
+
+/** Makes the program and its commands refuse the words that only `backup-executor` has with what to do instead. */
+export function refuseExecutorWords(program: Command): void {
+  afterParsing(program, ({ operands: [name = ''] }) => refuse(name, 'command', COMMANDS.get(name)));
+  for (const command of program.commands.filter(({ commands }) => commands.length === 0)) {
+    afterParsing(command, ({ unknown }) => {
+      if (unknown.includes('--help') || unknown.includes('-h')) return;
+      const [flag = ''] = unknown[0]?.split('=') ?? [];
+      refuse(flag, 'flag', FLAGS[command.name()]?.[flag] ?? hintOnSetting(flag));
+    });
+  }
+}
+
+/** Commander has no hook between its parsing and its error for an unknown word. */
+function afterParsing(command: Command, check: (parsed: ReturnType<Command['parseOptions']>) => void): void {
+  const parseOptions = command.parseOptions.bind(command);
+  command.parseOptions = (args) => {
+    const parsed = parseOptions(args);
+    check(parsed);
+    return parsed;
+  };
+}
+
+function hintOnSetting(given: string): string | undefined {
+  const { field } = Object.values<Setting<unknown>>(SETTINGS).find(({ flag }) => `--${flag}` === given) ?? {};
+  if (field !== undefined) return `Set ${field} of the OpenBaoCluster.`;
+  if (given === '--accepted-backup')
+    return `Annotate the OpenBaoCluster with ${ACCEPTED}: kubectl openbao status prints the command.`;
+  return ['--config', '--address', '--ca-file'].includes(given) ? IN_SPEC : undefined;
+}
+
+function refuse(word: string, kind: 'command' | 'flag', hint: string | undefined): void {
+  if (hint !== undefined)
+    throw new Failure('config', `${word}: is a ${kind} of backup-executor, not of the plugin`, { hint });
+}
