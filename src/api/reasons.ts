@@ -67,7 +67,7 @@ export const CLUSTER_CONDITIONS = {
         'A member has a volume that may be from before a rescue, and is kept stopped. ' +
         '[Give it an empty one](../outage/quorum.md#an-old-disk-returns).',
       OtherData:
-        'The disk of a member has other data than the cluster, and the member is kept stopped. [Decide which to keep](../outage/restore.md#kept-disks).',
+        'The disk of a member has other data than the cluster, and the member is kept stopped. [Decide which to keep](../outage/rebuild.md#kept-disks).',
       NotJoined: 'See `MembersJoined`.',
       ForeignData:
         'A volume contains data of an OpenBao that this cluster did not initialize. Delete the volume and its pod if you do not ' +

@@ -69,7 +69,7 @@ export function isInitProgressing({ reason }: { readonly reason: string }): bool
 export const INIT_CONDITIONS = {
   Initialized: {
     description:
-      'Only with [`spec.initFrom`](../outage/restore.md#back-from-git): whether the cluster has its first data. Until then it is not ready, ' +
+      'Only with [`spec.initFrom`](../outage/rebuild.md#back-from-git): whether the cluster has its first data. Until then it is not ready, ' +
       'makes no backup, and continues by itself once the cause is fixed.',
     reasons: {
       Searching: 'A Job looks for the backup, and verifies it.',
@@ -80,7 +80,7 @@ export const INIT_CONDITIONS = {
       NoBackup: 'The location has never had a backup. Correct it, or set `ifNone: Initialize`.',
       VersionTooOld: 'A newer OpenBao made the backup. Raise `spec.version`.',
       SourceInUse:
-        'The old cluster [still makes backups](../outage/restore.md#the-same-manifest-in-two-places).',
+        'The old cluster [still makes backups](../outage/rebuild.md#the-same-manifest-in-two-places).',
       Restoring: 'The first member starts, and the OpenBaoRestore `<cluster>-init` gives it the data.',
       RestoreFailed: 'That restore has failed. The message has the cause. It is retried.',
       Restored: 'The cluster has started with the backup in `status.initFrom`.',
