@@ -7,6 +7,7 @@ import { describe, expect, test } from '@jest/globals';
 import { intactFinding } from '../../src/advice/decisions.ts';
 import { parseTarget } from '../../src/api/parse-target.ts';
 import { smallestPolicy } from '../../src/executor/operations/check/iam-policy.ts';
+import { shortId } from '../../src/archive/short-id.ts';
 import { assessLoss } from '../../src/health/intact.ts';
 import { indexKey, manifestKey, objectKey, pruneRecordKey } from '../../src/archive/keys.ts';
 import { parseManifest } from '../../src/archive/manifest.ts';
@@ -125,7 +126,7 @@ test('KEY-1, KEY-2: after the key of backups has ruined a locked bucket, the ale
   expect(await keysOf(harness)).toEqual(
     expect.arrayContaining([undo, expect.stringMatching(/restore-.*\.ended$/)]),
   );
-  expect(restore.stdout).toContain(`to undo: backup-executor restore ${undo}`);
+  expect(restore.stdout).toContain(`to undo: backup-executor restore ${shortId(undo)}`);
   expect(restore.stdout).not.toMatch(/to undo: .*--as-of/);
 });
 
