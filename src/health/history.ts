@@ -1,12 +1,11 @@
 import type { ClusterStatus } from '../api/cluster/status.ts';
 import type { ReportedBackup, ReportedResult } from '../api/report.ts';
-import { acceptsBackup } from '../history/acceptance.ts';
 import { parseObjectKey } from '../archive/keys.ts';
-import { omittedBackups } from './cut-report.ts';
+import { acceptsBackup } from '../history/acceptance.ts';
+import { sealKeyFields } from '../seal-keys/needed.ts';
 import { earlierTargetsOf } from './earlier-targets.ts';
 import type { Cause } from './job-failure.ts';
 import { problemOf, type Outcome } from './job-outcome.ts';
-import { sealKeyFields } from '../seal-keys/needed.ts';
 
 /** `status.backup` of a cluster. */
 export type BackupStatus = NonNullable<ClusterStatus['backup']>;
@@ -81,7 +80,7 @@ export function afterRun(before: BackupStatus, outcome: Outcome, target: string)
     ...(outcome.succeeded && report === undefined && { target: undefined }),
     ...(report?.backup &&
       outcome.target === target && {
-        ...found(before, outcome),
+        ...listingFields(before, outcome),
         lastSuccess: madeOf(report.backup),
         ...warningsIn(report),
       }),
@@ -113,7 +112,7 @@ export function afterInventory(
     ...before,
     // Without a count the bucket is not listed again.
     ...(failure && { count: undefined, bytes: undefined }),
-    ...found(before, outcome),
+    ...listingFields(before, outcome),
     ...(report && listedIn(before, report, origin)),
     listedTime: outcome.ended.toISOString(),
   };
@@ -123,7 +122,7 @@ export function afterInventory(
 function listedIn(before: BackupStatus, report: ReportedResult, origin: string): BackupStatus {
   const own = report.recent?.find((backup) => backup.origin === origin);
   const predecessor = predecessorIn(report);
-  // The run that made it has reported more about it.
+  // The run that made a backup reports more about it than a listing does.
   const isNew = own !== undefined && own.key !== before.lastSuccess?.key;
   // A listing reports only lost engines, so it does not end a hold that the cluster's own run has found.
   const isJudged = report.verdict !== undefined && (own === undefined || report.held !== undefined);
@@ -131,7 +130,7 @@ function listedIn(before: BackupStatus, report: ReportedResult, origin: string):
   return { ...(isNew && { lastSuccess: madeOf(own) }), ...(predecessor && { predecessor }), ...held };
 }
 
-/** The status without some backups. If `lastSuccess` is one, the backup of the same OpenBao before it takes its place. */
+/** The status without some backups. If `lastSuccess` is among them, the previous backup of the same OpenBao takes its place. */
 export function withoutBackups(status: BackupStatus, keys: readonly string[]): BackupStatus {
   if (keys.length === 0) return status;
   const recent = status.recent?.filter(({ key }) => !keys.includes(key));
@@ -141,7 +140,7 @@ export function withoutBackups(status: BackupStatus, keys: readonly string[]): B
   return { ...status, recent, lastSuccess: recent?.find(({ key }) => isOfCluster(key, clusterId)) };
 }
 
-/** Whether a key names a backup of an OpenBao, by the start of its cluster ID. */
+/** Whether a backup is of an OpenBao: its name has the start of the cluster ID. */
 export function isOfCluster(key: string, clusterId: string | undefined): boolean {
   return clusterId !== undefined && parseObjectKey(key)?.clusterId === clusterId.slice(0, 8);
 }
@@ -185,7 +184,7 @@ function wasReplaced({ lastSuccess }: BackupStatus, clusterId: string | undefine
   return parseObjectKey(lastSuccess.key)?.clusterId !== undefined && !isOfCluster(lastSuccess.key, clusterId);
 }
 
-/** Key of the latest backup, unless it is the predecessor's. */
+/** Name of the latest backup, unless the predecessor has made it. */
 export function successorBackup({ predecessor, lastSuccess }: BackupStatus): string | undefined {
   const { clusterId } = parseObjectKey(predecessor?.backup ?? '') ?? {};
   return lastSuccess && !isOfCluster(lastSuccess.key, clusterId) ? lastSuccess.key : undefined;
@@ -228,7 +227,7 @@ export function isInherited(
 }
 
 /** What a run saw of the target. */
-function found(before: BackupStatus, { report, target, ended }: Outcome): BackupStatus {
+function listingFields(before: BackupStatus, { report, target, ended }: Outcome): BackupStatus {
   const made = report?.backup && madeOf(report.backup);
   // The run reports more about its own backup than about the listed ones.
   const listed = report?.recent
@@ -295,4 +294,21 @@ function madeOf(backup: ReportedBackup & Pick<BackupMade, 'rootKeyRead' | 'raftI
 /** Copies field by field: the API server refuses a status with unknown fields. */
 export function causeFields({ code, message, hint }: Cause): Cause {
   return { code, message, ...(hint !== undefined && { hint }) };
+}
+
+/**
+ * The backups that a cut report had no room for in `recent`, taken from the earlier status. None unless the counts add up: otherwise
+ * backups were added or deleted that the report does not name.
+ */
+export function omittedBackups<T extends { readonly key: string }>(
+  { cut, recent = [], inventory }: ReportedResult,
+  before: { readonly recent?: readonly T[] | undefined; readonly count?: number | undefined },
+): T[] {
+  if (cut !== true || inventory === undefined || (inventory.deleted ?? 0) > 0) return [];
+  const { oldest = '', count } = inventory;
+  const known = before.recent ?? [];
+  const added = recent.filter((listed) => known.every(({ key }) => key !== listed.key));
+  if (before.count !== count - added.length) return [];
+  const older = known.filter(({ key }) => key >= oldest && recent.every((listed) => key < listed.key));
+  return older.slice(0, Math.max(0, count - recent.length));
 }

@@ -37,8 +37,11 @@ export interface Assessment {
 
 /** Compares what a Job has found with the status. */
 export function assessLoss(before: BackupStatus, seen: Sighting, now: Date): Assessment {
-  const vanished = Math.max(0, seen.missing - prunedSince(before, seen.inventory));
-  const { count: overwritten = 0, first } = newOverwrites(before, seen) ?? {};
+  const { inventory } = seen;
+  const vanished = Math.max(0, seen.missing - prunedSince(before, inventory));
+  // Executors report an overwrite for a week.
+  const isKnown = timeOf(inventory?.overwritten?.last) <= timeOf(before.lastLoss?.time);
+  const { count: overwritten = 0, first } = (isKnown ? undefined : inventory?.overwritten) ?? {};
   const lastLoss = {
     time: now.toISOString(),
     count: vanished,
@@ -49,10 +52,19 @@ export function assessLoss(before: BackupStatus, seen: Sighting, now: Date): Ass
   return { vanished, overwritten, fields: { ...listingIn(before, seen), ...(isLoss && { lastLoss }) } };
 }
 
-/** Executors report an overwrite for a week. */
-function newOverwrites({ lastLoss }: BackupStatus, { inventory }: Sighting): Inventory['overwritten'] {
-  const found = inventory?.overwritten;
-  return found && timeOf(found.last) <= timeOf(lastLoss?.time) ? undefined : found;
+/** Whether vanished backups are a loss to report. */
+function isAlarming(before: BackupStatus, seen: Sighting, vanished: number): boolean {
+  const { count = vanished, lastListing, consecutiveFailures = 0 } = before;
+  if (vanished === 0) return false;
+  if (2 * vanished > count) return true;
+  // A few count only if the number is exact. Older executors do not report what `prune` has deleted.
+  const { oldest, pruned } = seen.inventory ?? {};
+  if (lastListing?.pruned === undefined || pruned === undefined) return false;
+  // A run that has overlapped, failed or was missed may have deleted backups without a report.
+  const isRecent = Number(seen.ended) - timeOf(lastListing.time) <= MAX_GAP;
+  if (seen.isAlone !== true || consecutiveFailures > 0 || !isRecent) return false;
+  // Where nothing else deletes, a lifecycle rule is the retention. It takes the oldest backups first.
+  return seen.hasRetention === true || pruned !== 0 || oldest === lastListing.oldest;
 }
 
 /** Milliseconds since 1970; NaN without a time. */
@@ -69,23 +81,6 @@ function listingIn({ lastListing }: BackupStatus, { inventory, ended }: Sighting
   if (inventory === undefined || ended === undefined) return {};
   const { oldest, pruned = lastListing?.pruned, versioned } = inventory;
   return { lastListing: { time: ended.toISOString(), oldest, pruned, versioned } };
-}
-
-/** The loss of most backups always is. That of a few is, unless the count is in doubt or a lifecycle rule explains it. */
-function isAlarming(before: BackupStatus, seen: Sighting, vanished: number): boolean {
-  const { count = vanished, lastListing } = before;
-  if (2 * vanished > count) return true;
-  if (vanished === 0 || !isExact(before, seen)) return false;
-  const { oldest, pruned } = seen.inventory ?? {};
-  // Where nothing else deletes, a lifecycle rule is the retention. It takes the oldest first.
-  return seen.hasRetention === true || pruned !== 0 || oldest === lastListing?.oldest;
-}
-
-/** Older executors do not report what `prune` has deleted, and a failed run may have deleted backups without a report. */
-function isExact({ lastListing, consecutiveFailures = 0 }: BackupStatus, seen: Sighting): boolean {
-  if (lastListing?.pruned === undefined || seen.inventory?.pruned === undefined) return false;
-  const gap = Number(seen.ended) - Date.parse(lastListing.time);
-  return seen.isAlone === true && consecutiveFailures === 0 && gap <= MAX_GAP;
 }
 
 /** For a versioned bucket, the last time at which it was known to be intact. An attack may span several listings. */

@@ -3,8 +3,7 @@ import { parseJson } from '../base/json.ts';
 import { isTrue } from '../kube/conditions.ts';
 import type { Job, Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
-import { redirectedTo, REDIRECTION_HINT } from './redirected.ts';
-import { TARGET } from './target.ts';
+import { redirectedTo, REDIRECTION_HINT, TARGET } from './target.ts';
 import {
   hasEnded,
   lossOf,

@@ -37,7 +37,7 @@ export function usableRetiredKeys(spec: ClusterSpec, secret: Stored<Secret>): st
   return [...retiredKeysIn(secret).keys()].filter((id) => id !== keyIdIn(secret));
 }
 
-/** IDs of the keys that would be lost if a Secret got the data of another. Only its current and retired keys count there. */
+/** IDs of the seal keys that are lost if the data of `after` replaces that of `before`. Only current and retired keys of `after` count. */
 export function keysLostBy(before: Pick<Secret, 'data'>, after: Pick<Secret, 'data'>): string[] {
   const idOf = (value: string): string => digestOf(Buffer.from(value, 'base64'));
   const kept = [idOf(after.data?.[UNSEAL_KEY_FILE] ?? ''), ...retiredKeysIn(after).keys()];
@@ -150,10 +150,10 @@ export function missingSealKey(
   if (lacking.length === 0) return undefined;
   const problem = `${key} needs seal key ${lacking.join(' and ')}, but the cluster has ${keys.ids.join(' and ')}`;
   if (isInherited)
-    return `${problem}. That backup is from before this cluster. Load its key file if you have it, or else back up now`;
+    return `${problem}. That backup is from before this cluster. Load its seal key file if you have it, or else back up now`;
   const fix =
     rootSealKeyId !== undefined && lacking.includes(rootSealKeyId)
-      ? `Key ${rootSealKeyId} still encrypts the root key, so new backups need it too: set it as previous_key in spec.unseal.config`
-      : 'Put the key back with kubectl openbao seal-key load. To replace it afterwards, use seal-key rotate';
+      ? `Seal key ${rootSealKeyId} still encrypts the root key, so new backups need it too: set it as previous_key in spec.unseal.config`
+      : 'Put the seal key back with kubectl openbao seal-key load. To replace it afterwards, use seal-key rotate';
   return `${problem}. ${RESTART_NONE}. ${fix}`;
 }

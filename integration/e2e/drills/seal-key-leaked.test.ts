@@ -81,7 +81,7 @@ test('DRILL-11, ROTATE-1: after a rotation the leaked key neither logs in nor op
     ({ sealKeyRotation }) => sealKeyRotation?.phase === 'Completed',
   );
   const { key = '', ...latest } = status?.backup?.lastSuccess ?? {};
-  expect(output).toContain(`the data needs only the key ${id}, and ${key} was rehearsed`);
+  expect(output).toContain(`the data needs only the seal key ${id}, and ${key} was rehearsed`);
   expect(latest).toMatchObject({ sealKeyId: id, rootKeyRead: true });
   expect(latest).not.toHaveProperty('rootSealKeyId');
   const configuration = await space().client.get(ConfigMap, { namespace: space().name, name: 'bao-config' });

@@ -22,7 +22,7 @@ test('another seal key in the Secret reaches no member, and the right one is not
   await replaceKey(Buffer.alloc(32, 7).toString('base64'));
   await bao().change({ podAnnotations: { test: 'key' } });
   const { message } = await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True' });
-  expect(message).toMatch(/holds the key .* and the data needs/);
+  expect(message).toMatch(/holds the seal key .* and the data needs/);
   expect(await podUid()).toBe(uid);
   await replaceKey(right?.data?.key ?? '');
   // The change that had waited restarts the member now.

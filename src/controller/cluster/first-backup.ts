@@ -26,8 +26,8 @@ export function firstBackupSteps(
 }
 
 /**
- * Whether a backup is to be made ahead of the schedule, since the location has none. Manifests that name a login wait for their
- * schedule, as they always have.
+ * Whether a backup is to be made ahead of the schedule, since the location has none. Skipped if the spec configures its own
+ * login, as in 0.1.0.
  */
 export function isFirstBackupOwed(
   { cluster }: ReadContext,

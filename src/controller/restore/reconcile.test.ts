@@ -111,7 +111,7 @@ describe('a restore', () => {
   });
 
   test.each([
-    ['another key', /bao-1 has to restart, and cannot: .*holds the key \w+, and the data needs/],
+    ['another key', /bao-1 has to restart, and cannot: .*holds the seal key \w+, and the data needs/],
     [undefined, /bao-1 has to restart, and cannot: .*is missing/],
   ])('restarts no member while the Secret holds %s, and does not end as Completed', async (key, message) => {
     const kube = await RestoringCluster.prepare();

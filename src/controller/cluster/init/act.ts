@@ -11,7 +11,7 @@ import { DISK, SET_UP } from '../../model/volumes.ts';
 import { ensureSecrets } from '../ensure-secrets.ts';
 import { readKubernetesApi } from '../observe.ts';
 import { deleteMember } from '../replace.ts';
-import { withKeysOfBackup } from '../seal-key/for-restore.ts';
+import { withKeysOfBackup } from '../seal-key/ensure.ts';
 import { continueSetUp } from '../set-up.ts';
 import { endSidecars, replaceJob } from '../write-jobs.ts';
 import type { ObservedInit } from './observe.ts';

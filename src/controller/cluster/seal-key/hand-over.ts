@@ -6,7 +6,7 @@ import { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { restoresOf } from '../../../model/restores.ts';
-import { manualKeyField, nextKeyName } from '../../../seal-keys/rotation.ts';
+import { UNSEAL_KEY_FILE } from '../../../model/server-pod.ts';
 import {
   keyIdIn,
   keyIn,
@@ -15,13 +15,12 @@ import {
   retiredKeysIn,
   rotationIn,
 } from '../../../seal-keys/keys.ts';
-import { UNSEAL_KEY_FILE } from '../../../model/server-pod.ts';
+import { manualKeyField, nextKeyName } from '../../../seal-keys/rotation.ts';
 import { isActive, runsOf } from '../../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import { adoptSecret } from '../kept-secrets.ts';
 import { lostKeyFailure, readConfiguredKeys } from './secret.ts';
-import { whyUnsteady, type Situation } from './situation.ts';
-import { writeRotation } from './state.ts';
+import { whyUnsteady, writeRotation, type Situation } from './state.ts';
 
 /** The Secret that requests a rotation, if there is one. */
 export function readRequest(ctx: ClusterContext): Promise<Stored<Secret> | undefined> {
@@ -47,14 +46,14 @@ export async function whyNotHandedOver(
   const isKnown = situation.secrets.dataKeyIds?.join() === keyIdIn(secret);
   return (
     (await whyUnsteady(ctx, situation)) ??
-    (isKnown ? undefined : 'waiting for the data to need only the current key')
+    (isKnown ? undefined : 'waiting for the data to need only the current seal key')
   );
 }
 
 function flawOf(secret: Stored<Secret>, request: Stored<Secret>): string | undefined {
   if (keyIn(request)?.length !== 32) return `has no ${UNSEAL_KEY_FILE} of 32 bytes`;
   const lost = keysLostBy(secret, request);
-  return lost.length > 0 ? `lacks the key ${lost.join(' and ')}` : undefined;
+  return lost.length > 0 ? `lacks the seal key ${lost.join(' and ')}` : undefined;
 }
 
 /**
@@ -96,7 +95,7 @@ export async function finishHandOver(ctx: ClusterContext): Promise<Stored<Secret
 }
 
 /**
- * The name of the request, if it has both keys of the rotation. Members mount that one, also after other keys were added to the Secret:
+ * The name of the request, if it has both keys of the rotation. Members mount the request, also after keys were added to the Secret:
  * a kubelet keeps serving a replaced immutable Secret until no pod on its node uses the name.
  */
 export async function handedOverSecret(

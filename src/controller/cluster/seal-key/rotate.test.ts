@@ -30,7 +30,7 @@ async function expectRotated(kube: RotatingCluster, index = 1): Promise<void> {
   }).toEqual({ sealed: [], root: id, keys: new Set([id]) });
   expect(KEYS.map((key) => acceptsSealKey(kube, key))).toEqual(IDS.map((one) => one === id));
   expect(kube.backups.at(-1)).toMatchObject({ sealKeyId: id, root: id, isExposed: false });
-  expect(kube.rotation?.message).toMatch(new RegExp(`needs only the key ${id}, and .* was rehearsed`));
+  expect(kube.rotation?.message).toMatch(new RegExp(`needs only the seal key ${id}, and .* was rehearsed`));
   const retired = IDS.slice(0, index).map((one) => `retired-${one}`);
   expect(Object.keys(kube.get(Secret, 'bao-unseal-key')?.data ?? {}).sort()).toEqual(
     ['key', ...retired].sort(),
@@ -268,7 +268,7 @@ describe('a rotation of the seal key', () => {
     kube.openbao.intercept = ({ path }) => (path === 'sys/rotate/root' ? { status: 204 } : undefined);
     await kube.until('Settling');
     await kube.run(12);
-    expect(kube.rotation?.message).toContain(`still needs the key ${FIRST}`);
+    expect(kube.rotation?.message).toContain(`still needs the seal key ${FIRST}`);
     expect(kube.loaded[0]).toEqual([SECOND, FIRST]);
   });
 
@@ -352,7 +352,7 @@ describe('ROTATE-4: a requested rotation changes nothing, and names the reason',
       (kube) => kube.change({ unseal: { config: { current_key_id: FIRST } } }),
       'spec.unseal.config.current_key_id',
     ],
-    ['if it would lose the old key', withOnly(String(KEYS[1])), `lacks the key ${FIRST}`],
+    ['if it would lose the old key', withOnly(String(KEYS[1])), `lacks the seal key ${FIRST}`],
     ['if its key is too short', withOnly('short'), 'has no key of 32 bytes'],
     ['without the permissions', () => undefined, 'bao-admin-token', { released: true }],
   ])('%s', async (...[, cause, message, origin]) => {

@@ -2,17 +2,32 @@ import type { RotationStatus } from '../../../api/cluster/unseal-rotation.ts';
 import type { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { restoresOf } from '../../../model/restores.ts';
-import { hasBothKeys, isFinal, REQUESTED, type Rotation } from '../../../seal-keys/rotation.ts';
-import { keyIdIn, keysLostBy, retiredKeysIn, rotationIn } from '../../../seal-keys/keys.ts';
+import {
+  keyIdIn,
+  keysLostBy,
+  previousKeyId,
+  retiredKeyFor,
+  retiredKeysIn,
+  rotationIn,
+  type BackupKeys,
+} from '../../../seal-keys/keys.ts';
+import {
+  hasBothKeys,
+  isFinal,
+  mayNeedOldKey,
+  REQUESTED,
+  type Rotation,
+} from '../../../seal-keys/rotation.ts';
+import { readingJob } from '../../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
+import { readMarks } from '../../model/seal-marks.ts';
 import type { Observed } from '../observe.ts';
 import type { Plan } from '../plan.ts';
-import { prepareMembers } from './for-restore.ts';
+import { replaceOutdated } from '../replace.ts';
 import { deleteRequest, handOver, readRequest, whyNotHandedOver } from './hand-over.ts';
-import type { Step } from './runs.ts';
-import { isUpgrading, type Situation } from './situation.ts';
-import { writeRotation } from './state.ts';
-import { takeStep, whyNotPermitted } from './steps.ts';
+import { writeMarks } from './mark.ts';
+import { isUpgrading, newRotation, whyUnsteady, writeRotation, type Situation } from './state.ts';
+import { takeStep, whyNotPermitted, type Step } from './steps.ts';
 
 /** Milliseconds between two attempts of a step whose cause is not watched. */
 const RETRY_INTERVAL = 15_000;
@@ -24,6 +39,7 @@ export interface RotationProgress {
   readonly requeueAfter?: number;
 }
 
+/** The message of a phase that has just begun. */
 const BEGINNING: Readonly<Partial<Record<Rotation['phase'], string>>> = {
   AwaitingRestore: 'members have both keys until the restore has ended',
   AddingKey: 'members restart with both keys',
@@ -46,7 +62,7 @@ export async function rotateSealKey(
   const { secrets, members, isSetUp } = observed;
   if (secrets === undefined || !isSetUp || ctx.spec.unseal.type !== 'static') return undefined;
   const secret = await ctx.secrets.get(ctx.names.unsealKey);
-  // It was read again in this reconcile, and members were applied with other keys.
+  // The Secret may have changed since the members' objects were applied in this reconcile.
   if (secret === undefined || !isApplied(ctx, secret, observed)) return undefined;
   const { upgrade } = plan.members ?? {};
   const situation = {
@@ -63,8 +79,8 @@ async function advance(
   secret: Stored<Secret>,
 ): Promise<RotationProgress> {
   const rotation = rotationIn(ctx.spec, secret);
-  const hasTwo = rotation !== undefined && hasBothKeys(rotation.phase);
-  const pending = hasTwo ? undefined : await handleRequest(ctx, situation, secret);
+  const isMidway = rotation !== undefined && hasBothKeys(rotation.phase);
+  const pending = isMidway ? undefined : await handleRequest(ctx, situation, secret);
   return pending ?? record(ctx, rotation ? await takeStep(ctx, situation, rotation) : {});
 }
 
@@ -86,6 +102,33 @@ async function serveRestore(
   const progress = await record(ctx, step);
   // No reconcile starts when a restore has verified its backup.
   return verified && retiredKeysIn(secret).size > 0 ? { ...progress, requeueAfter: 2_000 } : progress;
+}
+
+/**
+ * Restarts the members with the retired key that a verified backup needs. The restore waits for the phase `AwaitingRestore`, and the
+ * rotation that follows it removes that key again.
+ */
+async function prepareMembers(
+  ctx: ClusterContext,
+  situation: Situation,
+  [secret, backup]: readonly [Stored<Secret>, BackupKeys],
+): Promise<Step> {
+  const rotation = rotationIn(ctx.spec, secret);
+  const needed = retiredKeyFor(ctx.spec, secret, backup);
+  if (needed !== undefined && (rotation === undefined || !mayNeedOldKey(rotation.phase))) {
+    const next = newRotation(ctx, secret, needed);
+    // An earlier rotation has re-encrypted the data, and may still wait for its backup.
+    if (previousKeyId(ctx.spec, secret) !== undefined)
+      await writeMarks(ctx, { ...readMarks(ctx), keys: [next.to] });
+    await writeRotation(ctx, secret, next);
+    return {};
+  }
+  if (rotation === undefined || !['AddingKey', 'Reencrypting'].includes(rotation.phase)) return {};
+  const message = await whyUnsteady(ctx, situation);
+  if (message === undefined) return { next: 'AwaitingRestore' };
+  const { members } = situation;
+  await replaceOutdated(ctx, { members, replicas: members.length, backup: readingJob(ctx) });
+  return { message, requeueAfter: 2_000 };
 }
 
 /** Most clusters never rotate, and are spared the read. */

@@ -52,7 +52,7 @@ test('another seal key in the Secret reaches no member, and the right one heals 
   await kube.reconcile('bao');
   expect(kube.get(Pod, 'bao-0')).toBeDefined();
   expect(kube.get(ConfigMap, 'bao-config')?.data?.['server.json']).toContain(RIGHT);
-  const message = expect.stringContaining(`holds the key ${WRONG}, and the data needs ${RIGHT}`);
+  const message = expect.stringContaining(`holds the seal key ${WRONG}, and the data needs ${RIGHT}`);
   expect(stalled(kube)).toMatchObject({ status: 'True', message });
   await swap(kube, 'right');
   await kube.reconcile('bao');

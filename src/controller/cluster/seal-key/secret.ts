@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { command } from '../../../advice/actions.ts';
 import { Failure } from '../../../base/failure.ts';
 import { parseJson } from '../../../base/json.ts';
 import { matches } from '../../../kube/apply.ts';
@@ -65,8 +66,8 @@ export function lostKeyFailure({ names }: ReadContext): Failure {
     `Secret ${names.unsealKey} with the seal key is missing, and members cannot unseal without it`,
     {
       hint:
-        'Restart no member. Run kubectl openbao seal-key load: it takes the key from a running member, or from your copy. The ' +
-        'operator never creates a new key for a cluster that has data.',
+        `Restart no member. Run ${command('loadSealKey', {})}: it takes the key from a running member, or from your copy. The ` +
+        'operator never creates a new seal key for a cluster that has data.',
     },
   );
 }
@@ -78,10 +79,10 @@ function missingKeyFailure(
 ): Failure {
   const missing = needed.filter((key) => !ids.includes(key)).join(' and ');
   const verb = needed.length === 1 ? 'needs' : 'may need';
-  const message = `Secret ${names.unsealKey} holds the key ${ids.join(' and ')}, and the data ${verb} ${missing}`;
+  const message = `Secret ${names.unsealKey} holds the seal key ${ids.join(' and ')}, and the data ${verb} ${missing}`;
   return new SealKeyFailure(message, {
     hint:
-      `Restore ${missing}, and restart no member before that: running members may have the only copy. Run kubectl openbao seal-key load. If you are changing ` +
+      `Restore ${missing}, and restart no member before that: running members may have the only copy. Run ${command('loadSealKey', {})}. If you are changing ` +
       `the key, keep ${missing} as previous_key in spec.unseal.config until a backup shows that the data does not need it: see ` +
       '"Change the seal key"',
   });
@@ -115,7 +116,7 @@ async function isMarkRefuted(ctx: ReadContext): Promise<boolean> {
   return !pods.some(isReady) || ctx.openbao.knowsSealKey();
 }
 
-/** Why kept disks do not open, if that is so: nothing has recorded which key they need. */
+/** Why members cannot unseal kept disks, for which nothing has recorded the seal key. */
 export async function keptKeyProblem(ctx: ReadContext): Promise<string | undefined> {
   const { names, spec } = ctx;
   const pods = podsOf(ctx);
@@ -127,8 +128,8 @@ export async function keptKeyProblem(ctx: ReadContext): Promise<string | undefin
   )
     return undefined;
   return (
-    `the disk of ${pods.map(({ metadata }) => metadata.name).join(' and ')} has data that the key in Secret ${names.unsealKey} does not open. ` +
-    'Load the saved key with kubectl openbao seal-key load FILE. If the disk is of another cluster, see the manual under "Kept disks"'
+    `the disk of ${pods.map(({ metadata }) => metadata.name).join(' and ')} has data that the seal key in Secret ${names.unsealKey} does not open. ` +
+    `Load the saved one with ${command('loadSealKey', { fromFile: true })}. If the disk is of another cluster, see the manual under "Kept disks"`
   );
 }
 
@@ -188,7 +189,7 @@ function isConfigured(
 function lastWritten({ names }: ReadContext, { immutable, metadata }: Stored<Secret>): string | undefined {
   const { managedFields = [], labels } = metadata;
   const created = immutable ? metadata.creationTimestamp : undefined;
-  // Only our own are immutable from the start. Applying a key file can overwrite another, and make it immutable.
+  // Only the operator's Secrets are immutable from the start. Applying a key file can overwrite any other Secret, and make it immutable.
   if (immutable && matches(labels, selectorOf(names.cluster, 'server'))) return created;
   const written = managedFields
     .filter(({ fieldsV1 = {} }) => 'f:data' in fieldsV1 || 'f:stringData' in fieldsV1)

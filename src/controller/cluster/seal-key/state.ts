@@ -1,9 +1,14 @@
-import { Secret } from '../../../kube/kinds.ts';
+/** The state of a rotation: what the Secret records, and whether the members have followed. */
+import { Secret, StatefulSet } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
-import { ROTATION, suspendsBackups, type Rotation } from '../../../seal-keys/rotation.ts';
-import { keyIdIn, previousKeyId, rotationIn, usableRetiredKeys } from '../../../seal-keys/keys.ts';
-import type { ClusterContext } from '../../model/context.ts';
-import { knownKeys } from './secret.ts';
+import { versionOf } from '../../../model/image-version.ts';
+import type { Member } from '../../../model/members.ts';
+import { imageIn, RESTART_ON, restartOnIn } from '../../../model/server-pod.ts';
+import { keyIdIn } from '../../../seal-keys/keys.ts';
+import { ROTATION, type Rotation } from '../../../seal-keys/rotation.ts';
+import type { ClusterContext, ReadContext } from '../../model/context.ts';
+import type { ClusterSecrets } from '../../model/secrets.ts';
+import { whatIsMissing } from '../choose-member.ts';
 
 /** Stores the state of a rotation on the Secret. Fails if that has changed since it was read. */
 export async function writeRotation(
@@ -22,24 +27,41 @@ export function newRotation({ operator }: ClusterContext, secret: Stored<Secret>
   return { phase: 'AddingKey', from, to: keyIdIn(secret) ?? '', started: now, since: now };
 }
 
-/**
- * Starts a rotation if the data needs a key that the Secret has retired. That also continues one whose state was lost with the Secret.
- * @returns the Secret as it is now
- */
-export async function addNeededKey(ctx: ClusterContext, secret: Stored<Secret>): Promise<Stored<Secret>> {
-  const retired = usableRetiredKeys(ctx.spec, secret);
-  if (retired.length === 0 || previousKeyId(ctx.spec, secret) !== undefined) return secret;
-  const others = (await knownKeys(ctx)).filter((id) => id !== keyIdIn(secret));
-  const [needed = unsettledKey(ctx, secret), ...more] = others;
-  // OpenBao takes only one previous key.
-  if (needed === undefined || more.length > 0 || !retired.includes(needed)) return secret;
-  return writeRotation(ctx, secret, newRotation(ctx, secret, needed));
+/** What a rotation needs to know about the rest of a reconcile. */
+export interface Situation {
+  readonly members: readonly Member[];
+  /** Those with which the members' objects were just applied. */
+  readonly secrets: ClusterSecrets;
+  /** Whether the spec asks for another image than members have. */
+  readonly isUpgradeDue: boolean;
 }
 
-/** The old key of a rotation whose state was lost while backups had to wait. A backup since then may link that key to the new ones. */
-function unsettledKey({ cluster, spec }: ClusterContext, secret: Stored<Secret>): string | undefined {
-  const last = cluster.status?.sealKeyRotation;
-  if (last === undefined || last.to !== keyIdIn(secret) || rotationIn(spec, secret) !== undefined)
-    return undefined;
-  return suspendsBackups(last) ? last.from : undefined;
+/**
+ * Whether members have yet to get an image. They count as current until the status of their StatefulSet has noticed it. Only versions are
+ * compared for pods, since a webhook may rewrite their image.
+ */
+export function isUpgrading({ sets }: ReadContext, members: readonly Member[], wanted: string): boolean {
+  const next = versionOf(wanted);
+  return imageIn(sets.active) !== wanted || members.some(({ image }) => (versionOf(image) ?? next) !== next);
+}
+
+/** Why not all members serve with the configuration that was just applied. */
+export async function whyUnsteady(
+  { operator, names, sets, spec, signal }: ReadContext,
+  { members }: Pick<Situation, 'members'>,
+): Promise<string | undefined> {
+  if (sets.other !== undefined) return 'waiting for the upgrade to end';
+  const size = Math.max(spec.replicas, members.length);
+  if (members.filter(({ ready, leaving }) => ready && !leaving).length < size)
+    return `waiting for all members: ${whatIsMissing(names, members, size).reason}`;
+  // The members were observed before the apply, and the cache may be stale.
+  const set = await operator.client.get(
+    StatefulSet,
+    { namespace: names.namespace, name: names.members },
+    signal,
+  );
+  const restartOnOf = (pod: string): string | undefined =>
+    operator.pods.get(`${names.namespace}/${pod}`)?.metadata.annotations?.[RESTART_ON];
+  const outdated = members.find(({ pod, current }) => !current || restartOnOf(pod) !== restartOnIn(set));
+  return outdated && `waiting for ${outdated.pod} to restart`;
 }

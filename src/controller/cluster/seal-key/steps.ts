@@ -1,15 +1,21 @@
 /** The phases of a rotation. Each step is idempotent, and the state is written after it. */
 import * as z from 'zod';
-import { Failure, sentence } from '../../../base/failure.ts';
+import { command } from '../../../advice/actions.ts';
+import { Failure, sentence, withoutStop } from '../../../base/failure.ts';
+import type { BackupMade } from '../../../health/history.ts';
+import type { Outcome } from '../../../health/job-outcome.ts';
+import { CronJob } from '../../../kube/kinds.ts';
+import { jobFromCronJob } from '../../../model/job-from-cron-job.ts';
+import { digestOf } from '../../../seal-keys/keys.ts';
 import { suspendsBackups, type Rotation } from '../../../seal-keys/rotation.ts';
-import { outcomesOf, readingJob, runsOf } from '../../model/backup-runs.ts';
-import type { ClusterContext } from '../../model/context.ts';
+import { outcomesOf, readingJob, readStuck, runsOf, type Run } from '../../model/backup-runs.ts';
+import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import { readMarks, rootKeyEvidence } from '../../model/seal-marks.ts';
 import { readSealKey } from '../../model/secrets.ts';
 import { lagOf } from '../choose-member.ts';
+import { createJob } from '../write-jobs.ts';
 import { writeMarks } from './mark.ts';
-import { backUp, rehearse, type Step } from './runs.ts';
-import { whyUnsteady, type Situation } from './situation.ts';
+import { whyUnsteady, type Situation } from './state.ts';
 
 /**
  * Milliseconds after which OpenBao has deleted `core/upgrade/`: two minutes, and a margin for clocks. That entry has the new encryption
@@ -18,6 +24,17 @@ import { whyUnsteady, type Situation } from './situation.ts';
 export const SETTLE_TIME = 130_000;
 /** Milliseconds for which one phase may suspend backups. */
 const SUSPEND_TIMEOUT = 10 * 60_000;
+
+/** The result of one step of a rotation. */
+export interface Step {
+  /** Undefined while it waits. */
+  readonly next?: Rotation['phase'];
+  /** What it waits for, or the result of the whole rotation. */
+  readonly message?: string | undefined;
+  readonly rehearsal?: Rotation['rehearsal'];
+  /** Milliseconds after which to try again, if that is known. */
+  readonly requeueAfter?: number;
+}
 
 type Phase = (ctx: ClusterContext, situation: Situation, rotation: Rotation) => Promise<Step>;
 
@@ -62,7 +79,7 @@ async function closeOldLogin(ctx: ClusterContext, situation: Situation): Promise
   return { next: 'Reencrypting' };
 }
 
-/** It does not wait for members: if OpenBao was interrupted between its two writes, none can unseal until this is repeated. */
+/** Does not wait for members: if OpenBao was interrupted between its two writes, no member can unseal until this step is repeated. */
 async function reencrypt(ctx: ClusterContext, _: Situation, { from, to }: Rotation): Promise<Step> {
   const backup = readingJob(ctx);
   if (backup !== undefined) return { message: `waiting for the backup ${backup} to finish` };
@@ -108,11 +125,112 @@ function mayHaveBackedUp(ctx: ClusterContext, since: string): boolean {
 /** Members lose the old key only if a backup shows that the data does not need it, and all of them have that data. */
 async function verify(ctx: ClusterContext, situation: Situation, rotation: Rotation): Promise<Step> {
   const unsteady = await whyUnsteady(ctx, situation);
-  const message = unsteady ?? (await backUp(ctx, rotation));
+  const message = unsteady ?? (await awaitBackup(ctx, rotation));
   if (message !== undefined) return { message };
   const [lagging] = (await ctx.openbao.findLagging(situation.members.map(({ pod }) => pod))).values();
   if (lagging !== undefined)
     return { message: `waiting for all members: ${lagOf(lagging)}`, requeueAfter: 2_000 };
   await writeMarks(ctx, { ...readMarks(ctx), keys: [rotation.to] });
   return { next: 'RemovingKey' };
+}
+
+/** A cluster whose backups are suspended may share the location of another. */
+function makesBackups({ spec: { backup } }: ReadContext): boolean {
+  return backup !== undefined && !backup.suspend;
+}
+
+/**
+ * Starts one backup of the re-encrypted data. Any later backup counts too.
+ * @returns what to wait for; undefined once a backup shows the new seal key. Without backups, or with an executor that does not read the root key,
+ *   OpenBao's own confirmation has to do
+ */
+async function awaitBackup(ctx: ClusterContext, rotation: Rotation): Promise<string | undefined> {
+  if (!makesBackups(ctx)) return undefined;
+  const { cluster, names } = ctx;
+  // A restore moves the marks.
+  const since = laterOf(rotation.since, readMarks(ctx).since);
+  const last = cluster.status?.backup?.lastSuccess;
+  // Kubernetes rounds times down to seconds.
+  if (last !== undefined && Date.parse(last.time) + 1_000 > Date.parse(since))
+    return whyOldKeyStays(last, rotation);
+  const name = `${names.cluster}-rotation-${digestOf(since)}`;
+  const run = await ensureRun(ctx, 'backup', { cronJob: names.backup, name });
+  const failure = run?.outcome?.failure;
+  if (failure === undefined) return waitFor(ctx, run, name);
+  const cause = withoutStop(sentence(failure));
+  return `waiting for a backup. Job ${name} failed: ${cause}. Once that is fixed: ${command('backUp', { wait: false })}`;
+}
+
+const laterOf = (time: string, other = time): string => (other > time ? other : time);
+
+function whyOldKeyStays({ key, sealKeyId, rootSealKeyId }: BackupMade, { to }: Rotation): string | undefined {
+  const other = [rootSealKeyId, sealKeyId].find((id) => id !== undefined && id !== to);
+  return other && `${key} still needs the seal key ${other}`;
+}
+
+/** Name of the copy that rehearsals read, while it lacks the latest backup. */
+function laggingCopy({ cluster, spec }: ReadContext): string | undefined {
+  const copy = cluster.status?.backup?.copies?.find(({ name }) => name === spec.backup?.rehearsal?.copy);
+  return copy?.dueSince && copy.name;
+}
+
+/** Rehearses the latest backup, also in a cluster without scheduled rehearsals. */
+async function rehearse(ctx: ClusterContext, { to, since, started }: Rotation): Promise<Step> {
+  const { names, spec } = ctx;
+  const done = `the data needs only the seal key ${to}`;
+  if (!makesBackups(ctx))
+    return {
+      next: 'Completed',
+      message: `${done}. No backup has verified that: spec.backup is missing or suspended`,
+    };
+  const copy = laggingCopy(ctx);
+  if (copy !== undefined) return { message: `waiting for the backup to reach the copy ${copy}` };
+  const name = `${names.cluster}-rehearsal-${digestOf(since)}`;
+  const cronJob = spec.backup?.rehearsal === undefined ? names.reader : names.rehearsal;
+  const run = await ensureRun(ctx, 'rehearsal', { cronJob, name });
+  if (run?.outcome === undefined) return { message: await waitFor(ctx, run, name) };
+  return resultOf(run.outcome, { done, started });
+}
+
+function resultOf(
+  { job, failure, report }: Outcome,
+  { done, started }: Readonly<Record<'done' | 'started', string>>,
+): Step {
+  const rehearsal = report?.rehearsal;
+  const why = failure ? sentence(failure) : whyNotConclusive(rehearsal, started);
+  return why === undefined
+    ? {
+        next: 'Completed',
+        message: `${done}, and ${rehearsal?.key ?? ''} was rehearsed with it`,
+        rehearsal: rehearsal && { time: rehearsal.finished, level: rehearsal.level },
+      }
+    : { next: 'Failed', message: `${done}, but Job ${job} could not rehearse a backup with it: ${why}` };
+}
+
+type Rehearsal = NonNullable<Outcome['report']>['rehearsal'];
+
+function whyNotConclusive(rehearsal: Rehearsal, started: string): string | undefined {
+  if (rehearsal === undefined) return 'its report was lost';
+  const { key, made, level, rootSealKeyId, why = '' } = rehearsal;
+  if (Date.parse(made) < Date.parse(started) || rootSealKeyId !== undefined)
+    return `it found only the earlier backup ${key}`;
+  return level < 3 ? `the sandbox stayed sealed. ${why}` : undefined;
+}
+
+/** The Job with that name, which is created from the CronJob if it is missing; undefined until it exists. */
+async function ensureRun(
+  ctx: ClusterContext,
+  component: 'backup' | 'rehearsal',
+  { cronJob, name }: { readonly cronJob: string; readonly name: string },
+): Promise<Run | undefined> {
+  const { operator, names, signal } = ctx;
+  const run = runsOf(ctx, component).find(({ job }) => job.metadata.name === name);
+  if (run !== undefined) return run;
+  const template = await operator.client.get(CronJob, { namespace: names.namespace, name: cronJob }, signal);
+  if (template !== undefined) await createJob(ctx, jobFromCronJob(template, name, false));
+  return undefined;
+}
+
+async function waitFor(ctx: ReadContext, run: Run | undefined, name: string): Promise<string> {
+  return (run && (await readStuck(ctx, [run]))) ?? `waiting for Job ${name}`;
 }
