@@ -1,5 +1,6 @@
 import { unescape } from 'node:querystring';
 import type { SecureContext } from 'node:tls';
+import type { Words } from '../base/words.ts';
 
 /** A certificate that a client presents, and its private key, both as PEM. */
 export interface ClientCertificate {
@@ -12,7 +13,7 @@ export interface ClientOptions {
   /** PEM of the only authorities to trust; without it the public ones are trusted. */
   readonly ca?: string | undefined;
   /** The flag or variable that has `ca`, for messages. */
-  readonly caSource?: string | undefined;
+  readonly caSource?: Words | undefined;
   /** PEM certificates to trust in addition to the public ones. Ignored with `ca`. */
   readonly extraCas?: readonly string[] | undefined;
   /** Made from `extraCas` and the client certificate, so that each connection need not parse them again. */

@@ -93,7 +93,7 @@ export function connectionProblemOf(
   if (caSource !== undefined)
     return {
       description,
-      hint: `${hint} With ${caSource}, public CAs and those of this machine are not trusted.`,
+      hint: words`${hint} With ${caSource}, public CAs and those of this machine are not trusted.`,
     };
   const machine = words`Set ${flag('ca-file')} or BAO_CACERT to the file of the CA certificate that signed it.`;
   return { description, hint: byPlace({ kubernetes: hint, machine }) };

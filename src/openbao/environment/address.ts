@@ -1,5 +1,6 @@
 import { Failure } from '../../base/failure.ts';
 import { urlProblem, withoutPassword, withPlainScheme } from '../../base/urls.ts';
+import { words, type Words } from '../../base/words.ts';
 import { socketPathOf } from '../route.ts';
 
 /** The address that `bao` uses when none is given. */
@@ -10,11 +11,11 @@ export const DEFAULT_ADDRESS = 'https://127.0.0.1:8200';
  * @param name flag or variable, for messages
  * @throws {Failure} `config`
  */
-export function serverAddress(given: string, name: string): string {
+export function serverAddress(given: string, name: Words): string {
   if (socketPathOf(given)) return given;
   const problem = urlProblem(given) ?? pathProblem(given);
   if (problem === undefined) return withPlainScheme(given);
-  throw new Failure('config', `${name}: "${withoutPassword(given)}" ${problem}`, {
+  throw new Failure('config', words`${name}: "${withoutPassword(given)}" ${problem}`, {
     hint: 'Write it like https://openbao-0.openbao:8200, or unix:///run/agent.sock.',
   });
 }

@@ -8,20 +8,26 @@ import { readNamedFile } from '../../base/named-file.ts';
 import { trustAlso } from '../../base/network.ts';
 import { filesBelow, readOrSkip, systemCertificates } from '../../base/system-certificates.ts';
 import { urlProblem } from '../../base/urls.ts';
-import { byPlace, flag, words } from '../../base/words.ts';
+import { byPlace, flag, words, type Words } from '../../base/words.ts';
 import type { ClientCertificate, ClientOptions } from '../route.ts';
 import { tlsProblemOf } from '../tls.ts';
 import { isOn, variableIn, type Variable } from './variables.ts';
+
+/** The value of a setting or a variable, with its name for messages. */
+interface Given {
+  readonly name: Words;
+  readonly value: string;
+}
 
 /** What a program has from its own flags. It takes precedence over the environment. */
 export interface GivenOptions {
   readonly addresses: readonly string[];
   /** With it, neither public CAs nor those of the machine are trusted. */
-  readonly caFile?: Variable | undefined;
+  readonly caFile?: Given | undefined;
   /** PEM certificates to trust as well, unless there is a `caFile`. */
   readonly extraCas?: readonly string[];
-  readonly clientCert?: Variable | undefined;
-  readonly clientKey?: Variable | undefined;
+  readonly clientCert?: Given | undefined;
+  readonly clientKey?: Given | undefined;
   readonly serverName?: string | undefined;
 }
 
@@ -51,8 +57,8 @@ export function clientOptionsIn(env: NodeJS.ProcessEnv, given: GivenOptions, war
   };
 }
 
-function authoritiesIn({ name, value }: Variable): string[] {
-  return readCertificates(readNamedFile(value, name, 'pem'), `${name}: ${value}`);
+function authoritiesIn({ name, value }: Given): string[] {
+  return readCertificates(readNamedFile(value, name, 'pem'), words`${name}: ${value}`);
 }
 
 /** Readers of the variables that add CAs. */
@@ -93,7 +99,7 @@ function clientCertificateIn(env: NodeJS.ProcessEnv, given: GivenOptions): Clien
   if (cert === undefined || key === undefined) {
     const half = cert ?? key;
     if (half === undefined) return undefined;
-    throw new Failure('config', `${half.name} is set without ${cert ? 'its key' : 'its certificate'}`, {
+    throw new Failure('config', words`${half.name} is set without ${cert ? 'its key' : 'its certificate'}`, {
       hint: words`Set both ${byPlace({ kubernetes: 'BAO_CLIENT_CERT and BAO_CLIENT_KEY', machine: words`${flag('client-cert')} and ${flag('client-key')}` })}, or neither.`,
     });
   }
@@ -102,13 +108,17 @@ function clientCertificateIn(env: NodeJS.ProcessEnv, given: GivenOptions): Clien
     tls.createSecureContext(pair);
   } catch (error) {
     const description = tlsProblemOf(error)?.description ?? messageOf(error);
-    throw new Failure('config', `${cert.name} and ${key.name}: ${description}`, { cause: error });
+    throw new Failure('config', words`${cert.name} and ${key.name}: ${description}`, { cause: error });
   }
   return pair;
 }
 
 /** The text of the file that a flag or `<name>` names, else that of `<name>_BYTES`. */
-function pemIn(env: NodeJS.ProcessEnv, name: string, file = variableIn(env, name)): Variable | undefined {
+function pemIn(
+  env: NodeJS.ProcessEnv,
+  name: string,
+  file: Given | undefined = variableIn(env, name),
+): Given | undefined {
   if (file === undefined) return variableIn(env, `${name}_BYTES`);
   return { name: file.name, value: readNamedFile(file.value, file.name, 'pem') };
 }

@@ -5,6 +5,7 @@ import { Failure } from '../../base/failure.ts';
 import { readText } from '../../base/given-text.ts';
 import { parseJson } from '../../base/json.ts';
 import { readNamedFile } from '../../base/named-file.ts';
+import { words, type Words } from '../../base/words.ts';
 import { variableIn, type Variable } from './variables.ts';
 
 /** Milliseconds for a token helper, which may ask for a passphrase. */
@@ -26,14 +27,14 @@ export function tokenIn(env: NodeJS.ProcessEnv, address: string): Variable | und
  * @param name where it is from, for messages
  * @throws {Failure} `config` for the content of a wrapped sink, or a token with a comment
  */
-export function plainToken(text: string, name: string): string {
+export function plainToken(text: string, name: Words): string {
   if (text.startsWith('{')) {
-    throw new Failure('config', `${name}: is JSON, as a wrapped or encrypted sink has it, not a token`, {
+    throw new Failure('config', words`${name}: is JSON, as a wrapped or encrypted sink has it, not a token`, {
       hint: 'Use a sink without wrap_ttl and dh_type, or unwrap the token first: bao unwrap.',
     });
   }
   if (!text.includes(' ')) return text;
-  throw new Failure('config', `${name}: the token contains a space`, {
+  throw new Failure('config', words`${name}: the token contains a space`, {
     hint: 'Remove what follows the token. In an environment file of systemd, a comment needs a line of its own.',
   });
 }
