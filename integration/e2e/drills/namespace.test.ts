@@ -73,7 +73,7 @@ test('INIT-1: a namespace that is created again waits for the right seal key, an
   expect(await space().kubectl('get', 'pvc', '--output=name')).toBe('');
   expect(await terminal().type('kubectl openbao list')).toEqual({
     code: 0,
-    output: expect.stringContaining('(latest)'),
+    output: expect.stringMatching(/^[a-z]{8} .* latest\b/m),
   });
 });
 
