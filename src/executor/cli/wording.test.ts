@@ -132,6 +132,17 @@ describe('a setting has the name that the user wrote', () => {
     expect(stderr).toContain('(config): target.provider: ');
   });
 
+  test('also for a server and its login', async () => {
+    const server = file('server.yaml', 'address: ftp://localhost');
+    expect(await errorOf(['backup', `--config=${server}`, ...FOLDER])).toContain(`address in ${server}: `);
+    const line = ['backup', '--address=http://localhost:1', ...FOLDER];
+    const env = { BAO_TOKEN_FILE: `${folder}/none` };
+    expect(await errorOf(line, env)).toContain('(config): BAO_TOKEN_FILE: cannot read');
+    expect(await errorOf([...line, '--jwt-role=r'], env)).toContain(
+      '--jwt-role and BAO_TOKEN_FILE are both given',
+    );
+  });
+
   test('in the report too', async () => {
     const { stdout, stderr } = await execute(['list', '--config', config, '--output=json']);
     const { message = '' } = (JSON.parse(stdout) as ExecutorReport).failure ?? {};

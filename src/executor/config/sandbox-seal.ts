@@ -77,7 +77,7 @@ export function isConfigMap(text: string): boolean {
 const configMapSchema = z.object({ data: z.record(z.string(), z.string()) });
 
 function filesInConfigMap(text: string, file: string): string[] {
-  requireShallowYaml(text, `--seal-file: ${file}`);
+  requireShallowYaml(text, words`${FLAG}: ${file}`);
   return parseAllDocuments(text, { logLevel: 'silent' })
     .flatMap((document) => Object.entries(configMapSchema.safeParse(document.toJS()).data?.data ?? {}))
     .flatMap(([name, content]) => (CONFIGURATION_FILE.test(name) ? [content] : []));

@@ -1,11 +1,12 @@
 import type { Settings } from '../../api/settings.ts';
 import { list } from '../../api/setting-parsers.ts';
+import { flag, type Words } from '../../base/words.ts';
 import { variableIn } from '../../openbao/environment/variables.ts';
 import type { RunSettings } from './settings.ts';
 
-/** Addresses as they were given, and the flag or variable that has them. */
+/** Addresses as they were given, and the setting or variable that has them. */
 export interface GivenAddresses {
-  readonly name: string;
+  readonly name: Words;
   readonly addresses: readonly string[];
 }
 
@@ -17,7 +18,7 @@ export function addressesOf(settings: RunSettings, env: NodeJS.ProcessEnv): Give
   const { address } = settings;
   const agent = isBinding(settings, env) ? undefined : variableIn(env, 'AGENT_ADDR');
   const variable = agent ?? (address === undefined ? variableIn(env, 'ADDR') : undefined);
-  if (variable === undefined) return { name: '--address', addresses: address ?? [] };
+  if (variable === undefined) return { name: flag('address'), addresses: address ?? [] };
   return { name: variable.name, addresses: list(variable.value) };
 }
 

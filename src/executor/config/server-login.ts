@@ -2,6 +2,7 @@ import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { readText } from '../../base/given-text.ts';
 import { readNamedFile } from '../../base/named-file.ts';
+import { flag, joinWords, words } from '../../base/words.ts';
 import { noLogin } from '../../openbao/token.ts';
 import { DEFAULT_ADDRESS } from '../../openbao/environment/address.ts';
 import { plainToken, tokenIn } from '../../openbao/environment/saved-token.ts';
@@ -20,7 +21,10 @@ export function loginCredentials(settings: Settings, env: NodeJS.ProcessEnv): Cr
   if (jwtRole !== undefined) return jwtCredentials(settings, jwtRole);
   if (certRole !== undefined) return certCredentials(settings, env, certRole);
   if (tokenFile !== undefined) {
-    const token = plainToken(readNamedFile(tokenFile, '--token-file', 'line'), `--token-file: ${tokenFile}`);
+    const token = plainToken(
+      readNamedFile(tokenFile, flag('token-file'), 'line'),
+      words`${flag('token-file')}: ${tokenFile}`,
+    );
     return { kind: 'token', token, isReplaceable: true };
   }
   return appRoleCredentials(settings, env) ?? foundToken(settings, env);
@@ -30,21 +34,23 @@ function requireOneLogin(
   { jwtRole, tokenFile, roleIdFile, certRole }: Settings,
   env: NodeJS.ProcessEnv,
 ): void {
-  const logins = {
-    '--jwt-role': jwtRole,
-    '--token-file': tokenFile,
-    '--role-id-file': roleIdFile,
-    '--cert-role': certRole,
-    BAO_ROLE_ID: env.BAO_ROLE_ID || undefined,
-  };
-  const given = Object.entries(logins).flatMap(([name, value]) => (value === undefined ? [] : [name]));
+  const logins = [
+    [flag('jwt-role'), jwtRole],
+    [flag('token-file'), tokenFile],
+    [flag('role-id-file'), roleIdFile],
+    [flag('cert-role'), certRole],
+    ['BAO_ROLE_ID', env.BAO_ROLE_ID || undefined],
+  ] as const;
+  const given = logins.flatMap(([name, value]) => (value === undefined ? [] : [name]));
   if (given.length > 1) {
-    throw new Failure('config', `${given.join(' and ')} are both given`, { hint: 'Remove one of them.' });
+    throw new Failure('config', words`${joinWords(given, ' and ')} are both given`, {
+      hint: 'Remove one of them.',
+    });
   }
 }
 
 function jwtCredentials({ jwtFile, jwtMount }: Settings, role: string): Credentials {
-  const jwt = readNamedFile(jwtFile ?? SETTINGS.jwtFile.default, '--jwt-file', 'line');
+  const jwt = readNamedFile(jwtFile ?? SETTINGS.jwtFile.default, flag('jwt-file'), 'line');
   return { kind: 'jwt', role, jwt, mount: jwtMount ?? SETTINGS.jwtMount.default };
 }
 
@@ -86,6 +92,6 @@ function secretOf(
   env: NodeJS.ProcessEnv,
 ): string | undefined {
   const file = settings[name];
-  if (file !== undefined) return readNamedFile(file, `--${SETTINGS[name].flag}`, 'line');
+  if (file !== undefined) return readNamedFile(file, flag(SETTINGS[name].flag), 'line');
   return readText(Buffer.from(env[variable] ?? ''), variable, 'line') || undefined;
 }

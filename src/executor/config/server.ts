@@ -1,15 +1,10 @@
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { readCertificates } from '../../base/certificates.ts';
 import { Failure } from '../../base/failure.ts';
-import { warning, type Words } from '../../base/words.ts';
+import { flag, warning, type Words } from '../../base/words.ts';
 import { clientOptionsIn, type Warn } from '../../openbao/environment/client-options.ts';
 import { DEFAULT_ADDRESS, serverAddress } from '../../openbao/environment/address.ts';
-import {
-  OF_THE_CONNECTION,
-  unobeyedIn,
-  variableIn,
-  type Variable,
-} from '../../openbao/environment/variables.ts';
+import { OF_THE_CONNECTION, unobeyedIn, variableIn } from '../../openbao/environment/variables.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
 import type { ClientOptions } from '../../openbao/route.ts';
 import { readSecretFolder } from './secret-folder.ts';
@@ -21,6 +16,12 @@ import {
   withoutLastSlash,
 } from './server-addresses.ts';
 import { missingSetting, type RunSettings } from './settings.ts';
+
+/** A path, and the setting or variable that has it. */
+interface ServerFile {
+  readonly name: Words;
+  readonly value: string;
+}
 
 const REQUEST_TIMEOUT = 10_000;
 
@@ -42,12 +43,10 @@ export function clusterAccess(settings: RunSettings, input: ServerInput): Cluste
   const { env, others } = withoutOtherServer(settings, input.env);
   for (const line of [...unobeyedIn(env), ...others, ...unusedIn(settings, env)]) warn(line);
   const addresses = requireAddresses(settings, input, warn);
-  const file = (name: 'caFile' | 'clientCert' | 'clientKey'): Variable | undefined => {
-    const { flag, env: variable } = SETTINGS[name];
+  const file = (name: 'caFile' | 'clientCert' | 'clientKey'): ServerFile | undefined => {
+    const { flag: own, env: variable } = SETTINGS[name];
     const value = settings[name];
-    return value === undefined
-      ? undefined
-      : { name: value === env[variable] ? variable : `--${flag}`, value };
+    return value === undefined ? undefined : { name: value === env[variable] ? variable : flag(own), value };
   };
   const files = { caFile: file('caFile'), clientCert: file('clientCert'), clientKey: file('clientKey') };
   const extraCas = files.caFile === undefined ? storeCas(settings) : [];
@@ -89,7 +88,7 @@ function requireAddresses(settings: RunSettings, { env, needsAddress }: ServerIn
  * Refuses an agent that replaces another address: it may lead to a different cluster than the user has chosen.
  * @param used name of the flag or variable with the addresses
  */
-function requireOneServer(used: string, env: NodeJS.ProcessEnv): void {
+function requireOneServer(used: Words, env: NodeJS.ProcessEnv): void {
   const [agent, address] = [variableIn(env, 'AGENT_ADDR'), variableIn(env, 'ADDR')];
   if (agent?.name !== used || address === undefined || address.value === agent.value) return;
   throw new Failure(
