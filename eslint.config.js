@@ -86,6 +86,12 @@ const roomWall = (room, open = OPEN_FILES[room] ?? []) => ({
   message: `src/${room} may import ${['itself', ...ROOMS[room], ...open].join(', ')} and nothing else of ours.`,
 });
 
+/** The programs' tests import the simulation, so it runs the programs as bundles, and imports none of them. */
+const PROGRAMS_WALL = {
+  regex: '^(\\.\\./)+(controller|executor|kubectl|provisioner|main)/',
+  message: 'src/simulation may not import a program: their tests import it.',
+};
+
 const wall = (files, ...patterns) => ({ files, rules: { 'no-restricted-imports': ['error', { patterns }] } });
 
 // One wall per depth: src/openbao is open to all layers, and src/controller/openbao is not.
@@ -94,7 +100,7 @@ const layerWalls = (room, layers) =>
     [1, 2].map((depth) => ({
       ...wall(
         [`src/${room}/${layer}/${'*/'.repeat(depth - 1)}*.ts`],
-        ...(room in ROOMS ? [roomWall(room)] : []),
+        room in ROOMS ? roomWall(room) : PROGRAMS_WALL,
         {
           regex: `^(\\.\\./){${depth}}(${[...layers.slice(index + 1), 'testing'].join('|')})/`,
           message: `src/${room}/${layer} may import ${['itself', ...layers.slice(0, index)].join(', ')} and nothing else of src/${room}.`,

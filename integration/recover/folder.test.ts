@@ -9,7 +9,7 @@ import { runRecover } from '../../src/executor/cli/commands/recover.ts';
 import { searchFolder } from '../../src/executor/operations/recover/recover.ts';
 import { recoverFolderInto, type RecoverOptions } from '../../src/kubectl/commands/recover.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
-import { keysIn } from '../../src/recovery/kv-list.ts';
+import { keysIn } from '../../src/recovery/kv-path.ts';
 import type { LiveServer } from '../../src/recovery/live/server.ts';
 import type { FolderReport } from '../../src/recovery/recover-folder.ts';
 import { aManifest } from '../../src/archive/testing/manifest.ts';

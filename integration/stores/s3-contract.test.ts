@@ -5,8 +5,13 @@ import { setTimeout } from 'node:timers/promises';
 import { asFailure } from '../../src/base/failure.ts';
 import type { Right } from '../../src/simulation/store/memory-store.ts';
 import { isStoreFull } from '../../src/stores/failures.ts';
-import type { ObjectStore, ObjectVersion, Upload, Versions } from '../../src/stores/store.ts';
-import { isMarker } from '../../src/stores/versions.ts';
+import {
+  isMarker,
+  type ObjectStore,
+  type ObjectVersion,
+  type Upload,
+  type Versions,
+} from '../../src/stores/store.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 import { anyKey, content, keys, neverAborted, upload } from './backups.ts';

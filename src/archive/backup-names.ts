@@ -1,7 +1,7 @@
 /** How messages name a backup. */
 import { NeedsUnsealKeys } from '../api/unseal-keys.ts';
 import type { Failure } from '../base/failure.ts';
-import { joinWords, Phrase, byPlace, type Words } from '../base/words.ts';
+import { Phrase, byPlace, type Words } from '../base/words.ts';
 import { parseObjectKey } from './keys.ts';
 import { shortId } from './short-id.ts';
 
@@ -43,12 +43,4 @@ export function withKey(key: string, failure: Failure): Failure {
   const isNamed = words instanceof AboutObject && words.key.startsWith(key);
   if (isNamed || failure instanceof NeedsUnsealKeys) return failure;
   return failure.with({ message: about(key, words), cause: failure });
-}
-
-/** Joins the sentences that there are. */
-export function sentences(...all: readonly (Words | undefined)[]): Words {
-  return joinWords(
-    all.filter((each) => each !== undefined),
-    ' ',
-  );
 }

@@ -1,4 +1,5 @@
 import { Failure } from '../base/failure.ts';
+import { isShortId } from './short-id.ts';
 
 /** Why a backup was made; part of its key. */
 export const BACKUP_KINDS = ['scheduled', 'manual', 'pre-upgrade', 'pre-restore'] as const;
@@ -181,4 +182,13 @@ export function isOwnKey(key: string, prefix: string): boolean {
   if (isProbeKey(key, prefix) || isRecordKey(key, prefix) || key === unlistedKey(prefix)) return true;
   const parts = parseObjectKey(key.replace(/\.json$/, ''));
   return parts !== undefined && clusterPrefix(parts) === prefix;
+}
+
+/**
+ * Whether a key names a snapshot that another tool saved, and so needs no manifest. Only the file name counts: a backup of ours
+ * that was moved to another folder still needs its manifest.
+ */
+export function isForeignKey(key: string): boolean {
+  const name = key.slice(key.lastIndexOf('/') + 1);
+  return !isShortId(key) && parseObjectKey(`any/any/${name}`) === undefined;
 }

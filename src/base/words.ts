@@ -67,6 +67,14 @@ export function joinWords(pieces: readonly (Words | number)[], separator = ''): 
   return new Phrase(pieces.flatMap((piece, index) => [index === 0 ? '' : separator, ...partsOf(piece)]));
 }
 
+/** Joins the sentences that there are. */
+export function sentences(...all: readonly (Words | undefined)[]): Words {
+  return joinWords(
+    all.filter((each) => each !== undefined),
+    ' ',
+  );
+}
+
 /** The name of the setting that is this field of an OpenBaoCluster, such as `spec.backup.target.bucket`. */
 export function field(path: string): Phrase {
   return new Phrase([{ setting: { field: path } }]);

@@ -1,9 +1,18 @@
 import { randomUUID } from 'node:crypto';
+import type { CoreV1Event } from '@kubernetes/client-node';
 import type { Logger } from '../telemetry/log.ts';
 import type { KubeClient } from './client.ts';
 import { KubeEvent } from './kinds.ts';
 import { microTime } from './lease.ts';
-import type { KubeObject, KubeManifest, Ref, Stored } from './object.ts';
+import type { Kind, KubeObject, KubeManifest, Ref, Stored, Wire } from './object.ts';
+
+/** Events by their older API: the role `view` of Kubernetes has no right to the newer one. */
+export const CoreEvent: Kind<Wire<CoreV1Event>> = {
+  apiVersion: 'v1',
+  kind: 'Event',
+  plural: 'events',
+  namespaced: true,
+};
 
 /** What `kubectl describe` shows about an object. */
 export interface EventDetails {

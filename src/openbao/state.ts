@@ -2,6 +2,7 @@ import { asFailure, type Failure } from '../base/failure.ts';
 import { flag, words } from '../base/words.ts';
 import type { Health, OpenBaoNode, SealStatus } from './node.ts';
 import { ServerFailure } from './refusal.ts';
+import { isOlder } from '../base/version.ts';
 
 /** Health as the server reports it, or unreachable. */
 export interface ServerState {
@@ -77,4 +78,12 @@ export function storageFailure(address: string, storage = 'raft'): Failure | und
       hint: words`Give the address (${flag('address')}) of an OpenBao with Raft storage, or move the data of this one there: bao operator migrate.`,
     },
   );
+}
+
+/** The first OpenBao whose standbys serve reads. */
+const READS_ON_STANDBYS = '2.5.0';
+
+/** Whether standbys of this server serve reads from memory. A restore does not reload their policies and mounts; a restart does. */
+export function hasStandbyReads({ product, version }: Pick<ServerState, 'product' | 'version'>): boolean {
+  return product !== 'vault' && version !== undefined && !isOlder(version, READS_ON_STANDBYS);
 }

@@ -6,8 +6,7 @@ import { readLagging } from './replication.ts';
 import { withNodes } from './leader.ts';
 import type { ClusterAccess } from './node.ts';
 import type { PostedSnapshot } from './restore.ts';
-import { hasStandbyReads } from './standby-reads.ts';
-import { readState, type ServerState } from './state.ts';
+import { hasStandbyReads, readState, type ServerState } from './state.ts';
 import { readMarker, type MarkerState, type RestoreMarker } from './restore-marker.ts';
 
 /** How {@link waitUntilRestored} waits. */

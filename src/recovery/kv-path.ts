@@ -1,6 +1,7 @@
 import { requirePlainPath } from '../base/paths.ts';
 import { baoVariable } from '../base/environment.ts';
 import { Failure } from '../base/failure.ts';
+import * as z from 'zod';
 
 /** Where a secret is, or a folder of secrets. */
 export interface KvPath {
@@ -77,4 +78,11 @@ export function inFolder({ namespace, mount, engine, name: folder }: KvPath, nam
 /** Whether a secrets engine has secrets that can be read again. */
 export function isKv({ type }: { readonly type: string }): boolean {
   return type === 'kv' || type === 'generic';
+}
+
+const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
+
+/** The names in a response to LIST; those that end in a slash are folders. */
+export function keysIn(response: unknown): readonly string[] {
+  return listSchema.safeParse(response).data?.data.keys ?? [];
 }

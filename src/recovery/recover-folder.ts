@@ -1,7 +1,6 @@
 import type { OlderBackup, RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure } from '../base/failure.ts';
-import { requireNewFile } from '../base/new-file.ts';
-import { writePrivateFile } from '../base/private-file.ts';
+import { requireNewFile, writePrivateFile } from '../base/new-file.ts';
 import { confirm, type Terminal } from '../base/prompt.ts';
 import { warning, words, type Words } from '../base/words.ts';
 import {
@@ -29,8 +28,13 @@ import { writeFolder, type FolderWrites } from './live/folder-write.ts';
 import { identifyServer, requireConsentToOverwrite, type Consent } from './live/identity.ts';
 import type { Permissions } from './live/permissions.ts';
 import type { LiveServer } from './live/server.ts';
-import { discardedNotice, elsewhereNotice, notBackFailure } from './not-back.ts';
-import { allWarnings, outdatedFailure } from './outdated.ts';
+import {
+  allWarnings,
+  discardedNotice,
+  elsewhereNotice,
+  notBackFailure,
+  outdatedFailure,
+} from './not-back.ts';
 import { checkReplaced, type SearchIn } from './replaced.ts';
 import { SAME_VALUES } from './versions.ts';
 

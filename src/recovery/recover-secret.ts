@@ -1,5 +1,5 @@
 import type { RecoveredSecret, RecoveredVersion } from '../api/recovered.ts';
-import { writePrivateFile } from '../base/private-file.ts';
+import { writePrivateFile } from '../base/new-file.ts';
 import { confirm } from '../base/prompt.ts';
 import { undeleteCommand } from './kv-commands.ts';
 import { apiPath } from './kv-path.ts';

@@ -1,8 +1,14 @@
 import { Failure } from '../base/failure.ts';
 import { byKey } from '../base/paths.ts';
 import { byPlace, words } from '../base/words.ts';
-import type { ObjectBody, ObjectInfo, ObjectStore, ObjectVersion, Versions } from './store.ts';
-import { versionAt } from './versions.ts';
+import {
+  versionAt,
+  type ObjectBody,
+  type ObjectInfo,
+  type ObjectStore,
+  type ObjectVersion,
+  type Versions,
+} from './store.ts';
 
 const IN_RESOURCES = byPlace({ kubernetes: ' (source.before in an OpenBaoRestore or spec.initFrom)' });
 

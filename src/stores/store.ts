@@ -162,3 +162,21 @@ export interface StoreAccess {
   /** Opens a read-only view of the bucket as it was just before this time. */
   readonly asOf?: Date | undefined;
 }
+
+/** Whether objects of a storage class have to be restored in the store before they can be read. Google's ARCHIVE is read at once. */
+export function isArchiveClass(name: string | undefined): boolean {
+  return name === 'GLACIER' || name === 'DEEP_ARCHIVE';
+}
+
+/** Whether a version is a delete marker. */
+export const isMarker = ({ etag }: ObjectVersion): boolean => etag === undefined;
+
+/**
+ * The object that a key had just before a time; undefined if there was none. We never overwrite an object, so a version that
+ * directly follows another is ignored.
+ * @param history oldest first
+ */
+export function versionAt(history: readonly ObjectVersion[], time: Date): ObjectVersion | undefined {
+  const past = history.filter(({ modified }) => modified < time);
+  return past[past.findLastIndex(isMarker) + 1];
+}

@@ -8,7 +8,7 @@ import { PASSWORD } from '../../../src/model/administrator.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { API_PORT, namesOf } from '../../../src/model/names.ts';
 import { OpenBaoNode } from '../../../src/openbao/node.ts';
-import { keysIn } from '../../../src/recovery/kv-list.ts';
+import { keysIn } from '../../../src/recovery/kv-path.ts';
 import { shared } from '../../servers/shared.ts';
 import { applyCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from '@jest/globals';
 import { formatSealKeyFile, keysById, parseSealKeyFile } from '../../../src/seal-keys/key-file.ts';
+import { recoveryKey } from '../../../src/seal-keys/recovery-key.ts';
 import {
   RECOVERY_MOUNT,
   RECOVERY_ROLE,
-  recoveryKey,
   recoveryToken,
 } from '../../../src/controller/openbao/operator-login.ts';
 import { desired } from '../../../src/kube/apply.ts';

@@ -1,5 +1,5 @@
 import { VERSIONS } from '../../../emulators/versions.ts';
-import { hasStandbyReads } from '../../../src/openbao/standby-reads.ts';
+import { hasStandbyReads } from '../../../src/openbao/state.ts';
 import type { Fields, Response } from '../../../src/simulation/openbao/messages.ts';
 import { type NodeState, type Peer, STATES } from '../../servers/openbao-client.ts';
 import { type Engine, ENGINES, pathOf, SECRETS } from './actions.ts';

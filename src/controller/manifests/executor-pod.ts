@@ -3,7 +3,7 @@ import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { AWS_TOKEN_FILE, type GivenSetting } from '../../api/cluster/variables.ts';
 import { PERMIT, PERMIT_VARIABLES } from '../../api/permit.ts';
 import { retentionSettings } from '../../api/retention-settings.ts';
-import { SETTINGS } from '../../api/settings.ts';
+import { SETTINGS, type SettingName } from '../../api/settings.ts';
 import { settingsFrom } from '../../api/target-settings.ts';
 import { parseDuration, withoutDays } from '../../base/units.ts';
 import type { Job } from '../../kube/kinds.ts';
@@ -15,7 +15,6 @@ import {
   type ClusterNames,
   type Component,
 } from '../../model/names.ts';
-import { CLIENT_FOLDER, externalTlsSettings } from './external-tls.ts';
 import { backupResources } from './job-resources.ts';
 import { podSecurity } from './security-context.ts';
 
@@ -60,7 +59,7 @@ const SHUTDOWN_GRACE_MS = 60_000;
 /** Where volumes are mounted, by their names. */
 const FOLDERS = {
   ca: '/var/run/openbao/ca',
-  client: CLIENT_FOLDER,
+  client: '/var/run/openbao/client',
   credentials: '/var/run/openbao/credentials',
   token: '/var/run/openbao/token',
   approle: '/var/run/openbao/approle',
@@ -281,4 +280,22 @@ function environment(input: ExecutorInput): Env[] {
     },
     ...(backup.env ?? []),
   ];
+}
+
+/** The executor's settings for the TLS of external servers. A Job with another login, such as a restore, keeps that. */
+export function externalTlsSettings(
+  { external }: Pick<ClusterSpec, 'external'>,
+  backup: BackupSpec,
+): Partial<Record<SettingName, string | undefined>> {
+  const { tlsServerName, clientCertSecretRef, certAuthRole } = external ?? {};
+  const otherLogin = backup.jwtAuthRole ?? backup.tokenSecretRef ?? backup.appRoleSecretRef;
+  const logsIn = certAuthRole !== undefined && otherLogin === undefined;
+  return {
+    tlsServerName,
+    ...(clientCertSecretRef && {
+      clientCert: `${FOLDERS.client}/tls.crt`,
+      clientKey: `${FOLDERS.client}/tls.key`,
+    }),
+    ...(logsIn && { certRole: certAuthRole, certMount: backup.authPath }),
+  };
 }

@@ -14,13 +14,8 @@ import { readPreviousKeyId, readSealKey } from '../model/secrets.ts';
 import { wantedImage } from '../model/settings.ts';
 import { backupRequests } from './admin-token.ts';
 import { administratorRequests } from './administrator.ts';
-import {
-  closingRequests,
-  identityOf,
-  loginRequests,
-  recoveryKey,
-  recoveryRequests,
-} from './operator-login.ts';
+import { recoveryKey } from '../../seal-keys/recovery-key.ts';
+import { closingRequests, identityOf, loginRequests, recoveryRequests } from './operator-login.ts';
 import { privilegeRequests } from './privileges.ts';
 import type { TokenIssuer } from '../model/token-issuer.ts';
 

@@ -12,6 +12,7 @@ import type { OpenBaoTarget, Send } from '../model/openbao.ts';
 import type { Operator } from '../model/operator.ts';
 import { readCa, readSealKey } from '../model/secrets.ts';
 import { aboutAdminToken, ADMIN_TOKEN, adminTokenHint, adminTokenRef } from './admin-token.ts';
+import { recoveryKey } from '../../seal-keys/recovery-key.ts';
 import {
   identityOf,
   loginAudience,
@@ -19,7 +20,6 @@ import {
   OPERATOR_ROLE,
   RECOVERY_MOUNT,
   RECOVERY_ROLE,
-  recoveryKey,
   recoveryToken,
   type OperatorIdentity,
 } from './operator-login.ts';

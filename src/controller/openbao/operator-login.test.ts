@@ -1,13 +1,13 @@
 import { expect, test } from '@jest/globals';
 import { jwtVerify } from 'jose';
 import { createPublicKey } from 'node:crypto';
+import { recoveryKey } from '../../seal-keys/recovery-key.ts';
 import {
   adoptingRequests,
   closingRequests,
   loginAudience,
   loginRequests,
   RECOVERY_MOUNT,
-  recoveryKey,
   recoveryRequests,
   recoveryToken,
 } from './operator-login.ts';

@@ -1,6 +1,7 @@
-import { createECDH, createPrivateKey, createPublicKey, hkdfSync, sign, type KeyObject } from 'node:crypto';
+import { createPublicKey, sign, type KeyObject } from 'node:crypto';
 import { canaryOf } from '../../api/canary.ts';
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
+import { recoveryKey } from '../../seal-keys/recovery-key.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { EMERGENCY_POLICY } from '../../model/emergency-login.ts';
 import type { ClusterNames } from '../../model/names.ts';
@@ -197,33 +198,12 @@ export const RECOVERY_ROLE = 'recovery';
 const RECOVERY_ISSUER = 'openbao-operator';
 /** Lifetime of a token for that login in seconds. */
 const RECOVERY_LIFE = 60;
-/** Order of the curve P-256. */
-const ORDER = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
 
 const RECOVERY_POLICY = `
 path "auth/${OPERATOR_MOUNT}/config" { capabilities = ["update"] }
 path "auth/${OPERATOR_MOUNT}/role/*" { capabilities = ["create", "update"] }
 path "auth/token/revoke-self" { capabilities = ["update"] }
 `.trim();
-
-/**
- * The key of the recovery login. It is made from the seal key, which users back up for the day when all else is
- * lost, and reveals nothing about it.
- */
-export function recoveryKey(sealKey: Buffer): KeyObject {
-  const bytes = Buffer.from(hkdfSync('sha256', sealKey, '', `${RECOVERY_MOUNT} v1`, 48));
-  const secret = (BigInt(`0x${bytes.toString('hex')}`) % (ORDER - 1n)) + 1n;
-  const d = Buffer.from(secret.toString(16).padStart(64, '0'), 'hex');
-  const curve = createECDH('prime256v1');
-  curve.setPrivateKey(d);
-  const point = curve.getPublicKey();
-  const [x, y] = [point.subarray(1, 33), point.subarray(33)];
-  const encode = (part: Buffer): string => part.toString('base64url');
-  return createPrivateKey({
-    key: { kty: 'EC', crv: 'P-256', d: encode(d), x: encode(x), y: encode(y) },
-    format: 'jwk',
-  });
-}
 
 /** A token that the recovery login takes. */
 export function recoveryToken(key: KeyObject, now: Date): string {

@@ -1,13 +1,13 @@
 import * as z from 'zod';
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import type { Send } from '../model/openbao.ts';
+import { recoveryKey } from '../../seal-keys/recovery-key.ts';
 import {
   canaryRequest,
   OPERATOR_MOUNT,
   operatorRole,
   RECOVERY_MOUNT,
   recoveryConfig,
-  recoveryKey,
   restoreRole,
   rolePath,
 } from './operator-login.ts';

@@ -2,7 +2,7 @@ import type { SettingName } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseTime } from '../../base/parse-time.ts';
 import { warning } from '../../base/words.ts';
-import { isForeignKey } from '../../archive/foreign-key.ts';
+import { isForeignKey } from '../../archive/keys.ts';
 import { LATEST, type BackupSelector } from '../repository/select.ts';
 import type { CommandInput, CommandOption } from './command.ts';
 

@@ -15,8 +15,7 @@ import type { SandboxCandidate } from '../operations/open-backup.ts';
 import { keyOf } from '../repository/find-by-id.ts';
 import type { Repository } from '../repository/repository.ts';
 import { LATEST, selectBackup, type BackupSelector, type SelectedBackup } from '../repository/select.ts';
-import { fileReader, selectFile } from '../repository/snapshot-file.ts';
-import { unwrapping, type SnapshotReader } from '../repository/snapshot-reader.ts';
+import { fileReader, selectFile, unwrapping, type SnapshotReader } from '../repository/snapshot-reader.ts';
 import { selectorOf } from './backup-selector.ts';
 import type { CommandInput } from './command.ts';
 

@@ -1,8 +1,7 @@
 import type { BackupRow } from '../../api/backup-rows.ts';
 import { byKey } from '../../base/paths.ts';
-import type { Words } from '../../base/words.ts';
+import { sentences, type Words } from '../../base/words.ts';
 import { labelsOf } from '../../history/retention-reasons.ts';
-import { sentences } from '../../archive/backup-names.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
 import { shortId } from '../../archive/short-id.ts';

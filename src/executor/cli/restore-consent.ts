@@ -1,8 +1,7 @@
 import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
 import type { Question } from '../../base/prompt.ts';
-import { warning, words, type Words } from '../../base/words.ts';
+import { sentences, warning, words, type Words } from '../../base/words.ts';
 import { describeFailure } from '../config/reader.ts';
-import { sentences } from '../../archive/backup-names.ts';
 
 /** What happens on a terminal between showing a restore and sending it. */
 export interface ConsentInput {

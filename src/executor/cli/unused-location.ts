@@ -1,6 +1,5 @@
 import { Failure } from '../../base/failure.ts';
-import { words } from '../../base/words.ts';
-import { sentences } from '../../archive/backup-names.ts';
+import { sentences, words } from '../../base/words.ts';
 import { isProbeKey } from '../../archive/keys.ts';
 import { openRepository } from '../config/repository.ts';
 import type { Repository } from '../repository/repository.ts';

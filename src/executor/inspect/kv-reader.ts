@@ -1,7 +1,6 @@
 import * as z from 'zod';
-import { keysIn } from '../../recovery/kv-list.ts';
+import { apiPath, keysIn, type KvPath } from '../../recovery/kv-path.ts';
 import { changedSettings } from '../../recovery/kv-settings.ts';
-import { apiPath, type KvPath } from '../../recovery/kv-path.ts';
 import { valuesSchema, type RecoveredSecret, type RecoveredVersion } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import type { OpenBaoNode, RequestOptions } from '../../openbao/node.ts';

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
-import { describeOtherClusters } from './other-clusters.ts';
+import { describeOtherClusters } from './foreign-snapshots.ts';
 import { backupsToTry, selectBackup, type SelectedBackup } from './select.ts';
 
 const { signal } = new AbortController();

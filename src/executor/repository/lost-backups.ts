@@ -1,7 +1,6 @@
 import type { Inventory } from '../../api/report.ts';
 import { manifestKey, parseObjectKey } from '../../archive/keys.ts';
-import type { Histories, ObjectVersion } from '../../stores/store.ts';
-import { isMarker } from '../../stores/versions.ts';
+import { isMarker, type Histories, type ObjectVersion } from '../../stores/store.ts';
 import type { Listing } from './listing.ts';
 import { warning, type Words } from '../../base/words.ts';
 

@@ -6,8 +6,8 @@ import { byFinish, latestBackup, newestBackup } from '../../history/latest.ts';
 import { mayBeAccepted, type LatestQuery, type Verdict } from '../../history/verdict.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
-import { words, flag, byPlace, joinWords, type Words } from '../../base/words.ts';
-import { nameOf, sentences, nameToRestore } from '../../archive/backup-names.ts';
+import { byPlace, flag, joinWords, sentences, words, type Words } from '../../base/words.ts';
+import { nameOf, nameToRestore } from '../../archive/backup-names.ts';
 
 /** `inventory.predecessor`. */
 export function summarizePredecessors(earlier: readonly ListedBackup[], now: Date): Inventory['predecessor'] {

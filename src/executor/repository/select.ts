@@ -21,8 +21,8 @@ import type { Repository } from './repository.ts';
 import { futureBackups, mayBeRunning, newerUnusable, type BackupHistory } from './unusable.ts';
 import { requireWholeListing } from './unlisted-note.ts';
 import { hintForEmpty } from './unlisted.ts';
-import { words, byPlace, type Words } from '../../base/words.ts';
-import { about, problemOf, sentences, nameToRestore } from '../../archive/backup-names.ts';
+import { byPlace, sentences, words, type Words } from '../../base/words.ts';
+import { about, problemOf, nameToRestore } from '../../archive/backup-names.ts';
 
 /** The word that stands for the newest backup of a cluster. */
 export const LATEST = 'latest';

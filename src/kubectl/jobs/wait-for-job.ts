@@ -8,7 +8,8 @@ import { startProblemOf } from '../../model/members.ts';
 import { warning, type Words } from '../../base/words.ts';
 import { formatDuration } from '../../base/units.ts';
 import type { Access } from '../connection/access.ts';
-import { CoreEvent, listIfAllowed } from '../state/if-allowed.ts';
+import { CoreEvent } from '../../kube/events.ts';
+import { listIfAllowed } from '../state/if-allowed.ts';
 import { findBlocker } from './blocking-pod.ts';
 
 /** Milliseconds between polls. */

@@ -1,16 +1,7 @@
-import type { CoreV1Event } from '@kubernetes/client-node';
 import { isRefusal } from '../../kube/failure.ts';
 import { Secret } from '../../kube/kinds.ts';
-import type { Kind, KubeObject, Ref, Stored, Wire } from '../../kube/object.ts';
+import type { Kind, KubeObject, Ref, Stored } from '../../kube/object.ts';
 import type { Reader } from '../connection/access.ts';
-
-/** Events by their older API: the role `view` of Kubernetes has no right to the newer one. */
-export const CoreEvent: Kind<Wire<CoreV1Event>> = {
-  apiVersion: 'v1',
-  kind: 'Event',
-  plural: 'events',
-  namespaced: true,
-};
 
 /** Lists a kind. If the user may not, adds it to `missing` and returns nothing. */
 export async function listIfAllowed<T extends KubeObject>(

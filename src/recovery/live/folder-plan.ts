@@ -2,8 +2,7 @@ import type { FolderSecret, OlderBackup, RecoveredFolder } from '../../api/recov
 import type { RecoveredSecret } from '../../api/recovered.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { Failure } from '../../base/failure.ts';
-import { keysIn } from '../kv-list.ts';
-import { apiPath, inFolder, type KvPath } from '../kv-path.ts';
+import { apiPath, inFolder, keysIn, type KvPath } from '../kv-path.ts';
 import { hasSettings, isSameJson } from '../kv-settings.ts';
 import { planEngine, type EngineAction } from './engine.ts';
 import { foldersAbove, type FolderAccess } from './folder-access.ts';

@@ -3,7 +3,6 @@ import * as builtIn from '../../kube/kinds.ts';
 import type { Kind, KubeObject, Stored, Wire } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
-import { OpenBaoTenants } from '../../provisioner/tenant.ts';
 
 /** An object of any kind, as the API server has stored it. */
 export type AnyObject = Stored<KubeObject> & Readonly<Record<string, unknown>>;
@@ -23,7 +22,7 @@ export const ALL_KINDS: readonly Kind<KubeObject>[] = [
   PersistentVolume,
   OpenBaoClusters,
   OpenBaoRestores,
-  OpenBaoTenants,
+  { ...OpenBaoClusters, kind: 'OpenBaoTenant', plural: 'openbaotenants' },
 ];
 
 /** A request that the API server refuses. */

@@ -1,5 +1,5 @@
 import { createPublicKey } from 'node:crypto';
-import { recoveryKey } from '../../controller/openbao/operator-login.ts';
+import { recoveryKey } from '../../seal-keys/recovery-key.ts';
 import type { Clock } from '../../kube/clock.ts';
 import type { Ref } from '../../kube/object.ts';
 import { claimsSignedBy, signedToken } from '../machine/jwt.ts';

@@ -1,8 +1,7 @@
-import { isArchiveClass } from '../archive-class.ts';
+import { isArchiveClass, type ObjectBody, type ObjectInfo } from '../store.ts';
 import { GetObjectCommand, type _Object, type GetObjectCommandOutput } from '@aws-sdk/client-s3';
 import type { Readable } from 'node:stream';
 import { Failure } from '../../base/failure.ts';
-import type { ObjectBody, ObjectInfo } from '../store.ts';
 import type { S3Requests } from './client.ts';
 
 interface ObjectRead {

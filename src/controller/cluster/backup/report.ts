@@ -17,8 +17,7 @@ import { untilListingAfterStart } from './inventory.ts';
 import type { ObservedBackups } from './observe.ts';
 import { oldExecutorFinding } from './old-executor.ts';
 import type { BackupPlan } from './plan.ts';
-import { refusedFindings, type Refusal } from './refusals.ts';
-import { refusedRetentionFinding } from './refused-retention.ts';
+import { refusedFindings, refusedRetentionFinding, type Refusal } from './refusals.ts';
 import { stuckRehearsal } from './rehearsals.ts';
 
 /** The part of a cluster's report that is about backups and rehearsals. */

@@ -4,7 +4,8 @@ import type { OpenBao } from '../../model/openbao.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 import type { OpenBaoFixture } from '../../testing/openbao-fixture.ts';
 import type { Origin } from '../../testing/origin.ts';
-import { RECOVERY_MOUNT, RECOVERY_ROLE, recoveryKey, recoveryToken, rolePath } from '../operator-login.ts';
+import { recoveryKey } from '../../../seal-keys/recovery-key.ts';
+import { RECOVERY_MOUNT, RECOVERY_ROLE, recoveryToken, rolePath } from '../operator-login.ts';
 
 /** A cluster, and the operator's client for it. */
 export interface WithLogins {

@@ -1,8 +1,8 @@
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
-import { joinWords, note, toned, words, type Words } from '../../../base/words.ts';
-import { nameOf, sentences } from '../../../archive/backup-names.ts';
+import { joinWords, note, sentences, toned, words, type Words } from '../../../base/words.ts';
+import { nameOf } from '../../../archive/backup-names.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, type SnapshotLimits } from '../../../openbao/snapshot.ts';
 import { shortId } from '../../../archive/short-id.ts';
 import { kindOf } from '../../config/backup-kind.ts';

@@ -6,12 +6,12 @@ import { describeWouldDelete, type WouldDelete } from '../../../api/would-delete
 import { Failure } from '../../../base/failure.ts';
 import { flag, joinWords, paragraph, toned, words, type Unworded, type Words } from '../../../base/words.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
-import { isArchiveClass } from '../../../stores/archive-class.ts';
+import { isArchiveClass } from '../../../stores/store.ts';
 import { locationOf, openRepository, targetOf } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
-import { ARCHIVE_FIX } from '../../maintenance/own-backup.ts';
+import { ARCHIVE_FIX } from '../../maintenance/maintenance.ts';
 import { checkServer } from '../../operations/check/server.ts';
 import { checkStore, type StoreCheck } from '../../operations/check/store.ts';
 import { findingOf, type Finding } from '../../operations/check/finding.ts';

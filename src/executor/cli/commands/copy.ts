@@ -1,9 +1,9 @@
 import type { ReportedResult } from '../../../api/report.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { formatBytes } from '../../../base/units.ts';
-import { joinWords, note, paragraph, words, type Words } from '../../../base/words.ts';
+import { joinWords, note, paragraph, sentences, words, type Words } from '../../../base/words.ts';
 import { backupLines, type BackupLine } from '../backup-lines.ts';
-import { nameOf, problemOf, sentences } from '../../../archive/backup-names.ts';
+import { nameOf, problemOf } from '../../../archive/backup-names.ts';
 import { destinationOf, inDestination } from '../../config/destination.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';

@@ -4,7 +4,7 @@ import { chooseVersion, describeSecret, warningsAbout } from '../../../recovery/
 import type { Found, RecoveredFolder } from '../../../api/recovered-folder.ts';
 import { requireFolderFlags, type FolderFlags } from '../../../recovery/recover-folder.ts';
 import { Failure, type FailureCode } from '../../../base/failure.ts';
-import { writePrivateFile } from '../../../base/private-file.ts';
+import { writePrivateFile } from '../../../base/new-file.ts';
 import { sandboxOpener, type SettingsFor } from '../../operations/open-backup.ts';
 import { searchFolder, searchSecret } from '../../operations/recover/recover.ts';
 import { backupsToSearch, findPreRestore } from '../../operations/recover/backups.ts';

@@ -10,7 +10,7 @@ import type { Rehearsal } from '../../inspect/examine-sandbox.ts';
 import { markRehearsed, verifyOlder } from '../../operations/verify/older.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
-import { isForeignKey } from '../../../archive/foreign-key.ts';
+import { isForeignKey } from '../../../archive/keys.ts';
 import { rehearse, type RehearsalResult } from '../../operations/rehearse/rehearse.ts';
 import { summarizeBackups } from '../../repository/inventory.ts';
 import type { Repository } from '../../repository/repository.ts';

@@ -5,8 +5,7 @@ import {
   type RunStatus,
 } from '../../../api/notify.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
-import { warning, words, type Words } from '../../../base/words.ts';
-import { sentences } from '../../../archive/backup-names.ts';
+import { sentences, warning, words, type Words } from '../../../base/words.ts';
 import { describeRun, isScheduled, wasCancelled, type Message, type NotifiedRun } from './message.ts';
 import { isAmbiguous, parseUrl, requestFor } from './request.ts';
 import { send, TIMING, type Timing } from './send.ts';

@@ -11,7 +11,7 @@ import {
   type SourcedSnapshot,
   type SnapshotSource,
 } from '../../../openbao/snapshot-source.ts';
-import { hasStandbyReads } from '../../../openbao/standby-reads.ts';
+import { hasStandbyReads } from '../../../openbao/state.ts';
 import { findSurvivor, openSurvivorSnapshot } from '../../../openbao/survivor.ts';
 import { BAD_CERTIFICATE } from '../../../openbao/tls.ts';
 import { objectKey, type BackupKind } from '../../../archive/keys.ts';
@@ -19,8 +19,7 @@ import { describeArchive, type BackupManifest } from '../../../archive/manifest.
 import type { StoredObject, ObjectStore } from '../../../stores/store.ts';
 import { UploadLost } from '../../../stores/failures.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { words, warning, type Words } from '../../../base/words.ts';
-import { sentences } from '../../../archive/backup-names.ts';
+import { sentences, warning, words, type Words } from '../../../base/words.ts';
 import type { VerifiedArchive } from '../../../archive/archive.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
 

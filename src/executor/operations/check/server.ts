@@ -7,8 +7,7 @@ import { DEFAULT_SNAPSHOT_LIMITS } from '../../../openbao/snapshot.ts';
 import { openSnapshot } from '../../../openbao/snapshot-source.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
 import { runCheck, type Check, type Finding } from './finding.ts';
-import { words } from '../../../base/words.ts';
-import { sentences } from '../../../archive/backup-names.ts';
+import { sentences, words } from '../../../base/words.ts';
 
 const serverCheck = (check: Check['check']): Check => ({ side: 'server', check, optional: false });
 

@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { describeProtection } from '../../../api/describe-protection.ts';
 import { ObjectProtected } from '../../../stores/failures.ts';
-import { requireReadableClass, requireUsable } from '../../maintenance/own-backup.ts';
+import { requireReadableClass, requireUsable } from '../../maintenance/maintenance.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
 import { latestFindings, checkStore } from './store.ts';
 

@@ -10,14 +10,13 @@ import { hasLimit } from '../../../history/retention-limits.ts';
 import { judge, mayBeAccepted, type LatestQuery } from '../../../history/verdict.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { findingOf, runCheck, type Finding } from './finding.ts';
-import { words } from '../../../base/words.ts';
+import { sentences, words } from '../../../base/words.ts';
 import type { WouldDelete } from '../../../api/would-delete.ts';
 import { byKey } from '../../../base/paths.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { parseObjectKey } from '../../../archive/keys.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
 import { rootKeyFailure } from './root-key.ts';
-import { sentences } from '../../../archive/backup-names.ts';
 
 /** The findings about the store, and its backups. */
 export interface StoreCheck extends Pick<

@@ -18,8 +18,8 @@ import { keyBelow, wantedBackups, correctBackdatedTimes, type CopyPlanning } fro
 import { copyRecords, copySidecars, lacksSidecars } from './records.ts';
 import { makeRoom, previewCopy, retainCopy, type Copied, type Retained } from './retention.ts';
 import { verifyMarked } from '../verify/stored.ts';
-import { words, type Words } from '../../../base/words.ts';
-import { problemOf, sentences } from '../../../archive/backup-names.ts';
+import { sentences, words, type Words } from '../../../base/words.ts';
+import { problemOf } from '../../../archive/backup-names.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
 
 /** What `copy` works with. */

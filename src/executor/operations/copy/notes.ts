@@ -4,8 +4,7 @@ import { judge } from '../../../history/verdict.ts';
 import { futureBackups, mayBeRunning } from '../../repository/unusable.ts';
 import { keyBelow, type CopyPlanning } from './plan.ts';
 import type { Ends } from './records.ts';
-import { words, type Words } from '../../../base/words.ts';
-import { sentences } from '../../../archive/backup-names.ts';
+import { sentences, words, type Words } from '../../../base/words.ts';
 
 type Run = Ends & CopyPlanning;
 type Skipped = ReadonlyMap<string, Failure>;

@@ -14,8 +14,8 @@ import {
   type SandboxSettings,
   type SettingsFor,
 } from '../open-backup.ts';
-import { words, type Words } from '../../../base/words.ts';
-import { withKey, nameOf, sentences, nameToRestore } from '../../../archive/backup-names.ts';
+import { sentences, words, type Words } from '../../../base/words.ts';
+import { withKey, nameOf, nameToRestore } from '../../../archive/backup-names.ts';
 
 export type { Rehearsal };
 

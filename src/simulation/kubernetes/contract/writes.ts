@@ -8,7 +8,7 @@ import {
   ServiceAccount,
   StatefulSet,
 } from '../../../kube/kinds.ts';
-import { CoreEvent } from '../../../kubectl/state/if-allowed.ts';
+import { CoreEvent } from '../../../kube/events.ts';
 import { type Scenarios, verdictOn } from './stage.ts';
 import { jobOf, podSpec, statefulSetOf } from './workloads.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { breakCommand, table, WIDTH, wrap } from '../../base/layout.ts';
+import { breakCommand, table, WIDTH, wrap } from './layout.ts';
 
 test('a text is broken between words, below its label', () => {
   const text = wrap(`${'word '.repeat(20)}${'x'.repeat(90)} end`, 10, 'Label');
