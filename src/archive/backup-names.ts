@@ -1,13 +1,18 @@
 /** How messages name a backup. */
+import { posix } from 'node:path';
 import { NeedsUnsealKeys } from '../api/unseal-keys.ts';
 import type { Failure } from '../base/failure.ts';
 import { Phrase, byPlace, type Words } from '../base/words.ts';
 import { parseObjectKey } from './keys.ts';
 import { shortId } from './short-id.ts';
 
-/** A backup in a sentence: its ID, which the commands of both programs take. A file or a snapshot of another tool has only its path. */
-export function nameOf(key: string): string {
-  return parseObjectKey(key) === undefined ? key : shortId(key);
+/**
+ * A backup in a sentence: its ID, which the commands of both programs take. A file or a snapshot of another tool has only its path.
+ * @param own a backup of the reader's cluster, if `key` may be of another. An ID is looked up only in that folder
+ */
+export function nameOf(key: string, own = key): string {
+  const hasId = parseObjectKey(key) !== undefined && posix.dirname(key) === posix.dirname(own);
+  return hasId ? shortId(key) : key;
 }
 
 /** Like {@link nameOf}, for a backup that the reader may restore next: `source.key` of an OpenBaoRestore takes no ID. */

@@ -43,7 +43,12 @@ function breakAfterTakeOver(
   const { key, clusterId } = takeOver ?? {};
   if (key === undefined || first === undefined || first.cluster.id === clusterId) return [];
   return [
-    breakOf('OtherCluster', key, first.key, `is of another cluster than ${nameOf(key)}, which was restored`),
+    breakOf(
+      'OtherCluster',
+      key,
+      first.key,
+      `is of another cluster than ${nameOf(key, first.key)}, which was restored`,
+    ),
   ];
 }
 

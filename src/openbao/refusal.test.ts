@@ -84,10 +84,15 @@ test.each<[number, string, RefusalReason]>([
   [500, '1 error occurred:\n\t* server is already a non-voter', 'voter-change-requested'],
   [500, 'leadership lost while committing log', 'leadership-lost'],
   [500, 'internal error', 'internal-error'],
+  [500, 'internal error: leadership lost', 'internal-error'],
 ])('%i %j keeps its status and its reason when it is wrapped', (status, error, reason) => {
   const wrapped = refused(withError(status, error)).with({ code: 'login-refused', message: 'other words' });
   expect(wrapped.httpStatus).toBe(status);
   expect(isRefusedFor(wrapped, reason)).toBe(true);
+});
+
+test('the 502 of a proxy is no internal error of OpenBao, whatever its text', () => {
+  expect(refused({ ...withError(502, ''), body: 'internal error' }).reason).toBeUndefined();
 });
 
 test('the reason does not depend on the address or the path', () => {

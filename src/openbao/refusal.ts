@@ -86,12 +86,16 @@ const REASONS = [
   // Autopilot has noted the change, and has not made it yet.
   ['voter-change-requested', /server is (not|already) a non-voter/],
   ['leadership-lost', /leadership lost|not the leader/],
-  // The request may have been carried out: perhaps only its response could not be written to an audit log.
-  ['internal-error', /^internal error/],
 ] as const;
 
 /** The `reason` of a failure that {@link refused} returns. */
-export type RefusalReason = (typeof REASONS)[number][0];
+export type RefusalReason = (typeof REASONS)[number][0] | 'internal-error';
+
+function reasonOf(status: number, serverText: string): RefusalReason | undefined {
+  // The request may have been carried out, whatever else the text says: perhaps only its response could not be written to an audit log.
+  if (status === 500 && serverText.startsWith('internal error')) return 'internal-error';
+  return REASONS.find(([, pattern]) => pattern.test(serverText))?.[0];
+}
 
 /** Whether OpenBao refused a request for this reason. It also holds for a copy made with `Failure.with`. */
 export function isRefusedFor(error: unknown, reason: RefusalReason): boolean {
@@ -108,7 +112,7 @@ export class Refused extends ServerFailure {
   constructor(refusal: Refusal) {
     const serverText = errorTextOf(refusal.body);
     const { code, problem, hint } = meaningOf(refusal, serverText);
-    const [reason] = REASONS.find(([, pattern]) => pattern.test(serverText)) ?? [];
+    const reason = reasonOf(refusal.status, serverText);
     super(code, refusal.server, problem, { hint, reason, httpStatus: refusal.status });
     this.request = `${refusal.method} ${refusal.path}`;
     this.serverText = serverText;

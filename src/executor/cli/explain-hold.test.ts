@@ -35,6 +35,14 @@ test('a hold names the good backup, and whether others are deleted', () => {
   expect(explain(held, {}, false)).toContain('recover it from good.snap');
 });
 
+test('a good backup in the folder of another cluster keeps its full name, since its ID is not found here', () => {
+  const { key } = backup(0);
+  const lastGood = `elsewhere/${backup(1000).key}`;
+  const text = explain({ ...held, key, lastGood }, {});
+  expect(text).toContain(`recover it from ${lastGood}`);
+  expect(text).toContain(`compare ${lastGood} ${shortId(key)}`);
+});
+
 test('the key is one word in the command', () => {
   expect(explain({ ...held, key: 'a b/$(x).snap' }, {})).toContain(`'--accepted-backup=a b/$(x).snap'`);
 });

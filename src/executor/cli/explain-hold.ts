@@ -36,7 +36,7 @@ export function explainHold(hold: Hold, settings: Settings, holdsAll = true, fla
           ...(jobName === undefined
             ? [`  To see what differs: ${compareCommand(lastGood, key, flags)}`]
             : []),
-          `  If data is missing, restore or recover it from ${nameOf(lastGood)}`,
+          `  If data is missing, restore or recover it from ${nameOf(lastGood, key)}`,
           `  If the newest backup is right, ${how}`,
           '  Retention then deletes all older backups that exceed its limits.',
         ];
@@ -47,7 +47,7 @@ export function explainHold(hold: Hold, settings: Settings, holdsAll = true, fla
 
 function compareCommand(older: string, newer: string, flags: GivenFlags): string {
   const ofBackups = Object.entries(flags).filter(([name]) => OF_BACKUPS.includes(name));
-  const names = [older, newer].map((key) => shellWord(nameOf(key)));
+  const names = [older, newer].map((key) => shellWord(nameOf(key, newer)));
   return [
     'backup-executor compare',
     ...names,

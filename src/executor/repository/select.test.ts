@@ -312,6 +312,9 @@ describe('a cluster that was created again', () => {
     expect(await outcome(store, { origin: 'new', before: ago(1.5 * HOUR) })).toMatch(
       /has since been restored, which is of another cluster \(config\)/,
     );
+    expect(await outcome(store, { origin: 'new', before: ago(1.5 * HOUR) })).toContain(
+      `full names: ${lost.key} and ${empty.key}`,
+    );
     expect(await outcome(store, { origin: 'new' })).toBe(restored.key);
   });
 

@@ -265,10 +265,18 @@ function requireDecided(
 }
 
 /** The data of a cluster that a restore has replaced with another's is most likely that of an empty successor. */
-function requireNotReplaced({ doubts }: Verdict, { ignorePredecessor, refusal }: BackupSelector): void {
-  const { message } = doubts.find(({ isReplaced }) => isReplaced) ?? {};
-  if (message !== undefined && ignorePredecessor !== true && refusal === undefined)
-    throw new AmbiguousLatest('config', `${message}, which is of another cluster`, { hint: NAME_ONE });
+function requireNotReplaced(
+  { latest, doubts }: Verdict,
+  { ignorePredecessor, refusal }: BackupSelector,
+): void {
+  const doubt = doubts.find(({ isReplaced }) => isReplaced);
+  if (doubt === undefined || ignorePredecessor === true || refusal !== undefined) return;
+  const choices = [doubt.alternative, latest?.key].filter((key) => key !== undefined);
+  // The message has IDs, which `source.key` does not take.
+  const fullNames = byPlace({ kubernetes: ` Their full names: ${choices.join(' and ')}` });
+  throw new AmbiguousLatest('config', `${doubt.message}, which is of another cluster`, {
+    hint: words`${NAME_ONE}${fullNames}`,
+  });
 }
 
 /** An error offers this backup, and a restore by its key does not warn. */

@@ -296,6 +296,16 @@ test('offers candidates by their IDs, with the time', () => {
   );
 });
 
+test('offers a candidate in the folder of another cluster by its full name', () => {
+  const [good = '', latest = ''] = ['old', 'bao'].map(
+    (name) => `prod/${name}/20261218T030000.000Z-manual-0123abcd.snap`,
+  );
+  const verdict = { latest, doubt: { reason: 'Restored', alternative: good } };
+  expect(() => chooseBackup({ status: { backup: { verdict } } }, {})).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining(`--backup=${good}\n`) }),
+  );
+});
+
 const operandsOf = (line: string, backup?: string) =>
   readOperands(line.split(' ').filter(Boolean), { backup }, ['bao', 'prdvltbx'], {
     typed: ['--namespace=prod'],
@@ -305,6 +315,7 @@ test.each([
   ['', {}],
   ['bao', { name: 'bao' }],
   ['typo', { name: 'typo' }],
+  ['obc/bao', { name: 'obc/bao' }],
   ['prdvltbx', { name: 'prdvltbx' }],
   ['kqzmtbxw', { backup: 'kqzmtbxw' }],
   ['prod/bao/17.snap', { backup: 'prod/bao/17.snap' }],

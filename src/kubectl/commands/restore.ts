@@ -131,9 +131,9 @@ function unlessLatest(backup: string): string | undefined {
   return backup === 'latest' ? undefined : backup;
 }
 
-/** No OpenBaoCluster has a name with a slash, or one that ends in .snap. */
+/** A path counts, so that its refusal is about files. `obc/bao` does not: it is a mistyped cluster. */
 function looksLikeBackup(word: string): boolean {
-  return word === 'latest' || isShortId(word) || /\/|\.snap$/.test(word);
+  return word === 'latest' || isShortId(word) || /^\.{0,2}\/|\.snap$/.test(word);
 }
 
 function requireOnlyBackup(argument: string, flag: string | undefined): void {

@@ -17,7 +17,7 @@ import { REPORT_LOST } from '../../health/job-outcome.ts';
 import { restoreAfter } from '../../model/restores.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
-import { shortId } from '../../archive/short-id.ts';
+import { nameOf } from '../../archive/backup-names.ts';
 
 type BackupStatus = NonNullable<NonNullable<OpenBaoCluster['status']>['backup']>;
 
@@ -87,13 +87,8 @@ export function requireNotDiscarded(
   );
 }
 
-/** The ID of a backup, or its name if that is not one of ours, which `list` does not show. */
-function labelOf(key: string): string {
-  return parseObjectKey(key) === undefined ? key : shortId(key);
-}
-
-function backupFlag(key: string): string {
-  return `--backup=${shellWord(labelOf(key))}`;
+function backupFlag(key: string, own?: string): string {
+  return `--backup=${shellWord(nameOf(key, own))}`;
 }
 
 /** The flags of `restore` that select the same backup. They have its full name: it may be in the folder of another cluster. */
@@ -158,7 +153,7 @@ function doubtAboutLatest(status: BackupStatus): string | undefined {
   const held = lossIn(status);
   if (held !== undefined) return `the latest backup may have lost data: ${held.message}`;
   if (verdict?.doubt !== undefined)
-    return `the latest backup, ${labelOf(verdict.latest)}, ${describeDoubt(verdict.doubt, verdict.latest)}`;
+    return `the latest backup, ${nameOf(verdict.latest)}, ${describeDoubt(verdict.doubt, verdict.latest)}`;
   if (isReportLost(status))
     return 'the report of the last run was lost: the latest backup may be missing below, or may have lost data';
   if (failedRuns(status).cause === 'backup-unusable')
@@ -168,7 +163,7 @@ function doubtAboutLatest(status: BackupStatus): string | undefined {
 
 function damageOfLatest({ unusable, lastSuccess }: BackupStatus): string | undefined {
   return unusable?.reason === 'BackupDamaged' && lastSuccess !== undefined
-    ? `the latest backup, ${labelOf(unusable.backup)}, is damaged`
+    ? `the latest backup, ${nameOf(unusable.backup)}, is damaged`
     : undefined;
 }
 
@@ -208,7 +203,7 @@ function isDamaged(key: string, { rehearsal, damaged = [] }: BackupStatus): bool
 }
 
 function requireUndamaged(key: string, status: BackupStatus): string {
-  if (isDamaged(key, status)) throw ambiguous(`a rehearsal found ${labelOf(key)} damaged`, status);
+  if (isDamaged(key, status)) throw ambiguous(`a rehearsal found ${nameOf(key)} damaged`, status);
   return key;
 }
 
@@ -225,7 +220,7 @@ function ambiguous(reason: string, status: BackupStatus): Failure {
     ...regularBackups(status).map(({ key }) => key),
   ].filter((key) => key !== undefined);
   const candidates = [...new Set(keys)].flatMap((key) => [
-    `  ${backupFlag(key)}`,
+    `  ${backupFlag(key, key === verdict?.doubt?.alternative ? verdict.latest : key)}`,
     ...factsAbout(key, status).map((fact) => `      ${fact}`),
   ]);
   const older = hasSeveralPredecessors(status) ? ['kubectl openbao list shows the older backups too.'] : [];
@@ -288,7 +283,7 @@ function unusableWarnings(key: string, status: BackupStatus): string[] {
   const { unusable, lastSuccess } = status;
   if (unusable === undefined) return [];
   const problem = unusable.reason === 'BackupMissing' ? 'is gone from the bucket' : 'is damaged';
-  if (key === lastSuccess?.key) return [`a newer backup, ${labelOf(unusable.backup)}, ${problem}`];
+  if (key === lastSuccess?.key) return [`a newer backup, ${nameOf(unusable.backup)}, ${problem}`];
   return key === unusable.backup && !isDamaged(key, status) ? [`it ${problem}`] : [];
 }
 
