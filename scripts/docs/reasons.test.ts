@@ -54,10 +54,31 @@ test('every section of the manual that a message names exists', () => {
   for (const [, section = ''] of named) expect(manual).toContain(`# ${section}\n`);
 });
 
-test('troubleshooting has every cause of failure, and no other', () => {
+test('the page of failure codes has every cause of failure, and no other', () => {
   const unreported = [...read('src/health/job-failure.ts').matchAll(CODE)].map(([, code = '']) => code);
   const rows = [...read('docs/reference/failure-codes.md').matchAll(/^\| `([a-z-]+)`/gm)].map(
     ([, code]) => code,
   );
   expect(rows.sort()).toEqual([...new Set([...Object.keys(FAILURES), ...unreported, REPORT_LOST])].sort());
+});
+
+/** What messages of released versions print. The alerts' runbooks have a test of their own. */
+const RELEASED_LINKS = [
+  'docs/backups.md#change-the-bucket',
+  'docs/disasters.md',
+  'docs/reference/conditions.md',
+  'docs/restore.md#isolate-a-second-cluster',
+  'docs/stolen-key.md',
+];
+
+test('every page that a message prints exists, also those of released versions', () => {
+  const files = globSync(['src/**/*.ts', 'chart/{templates,files}/*.*'], { cwd: ROOT });
+  const code = files.filter((file) => !file.endsWith('.test.ts')).map(read);
+  const printed = code.flatMap((text) => text.match(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g) ?? []);
+  expect(printed.length).toBeGreaterThan(RELEASED_LINKS.length);
+  for (const link of [...printed, ...RELEASED_LINKS]) {
+    const [page = '', heading] = link.split('#');
+    expect(pages).toContain(page);
+    if (heading !== undefined) expect(headings(page)).toContain(heading);
+  }
 });

@@ -134,3 +134,15 @@ test('--scheduled reports no success for a run that passes over the latest backu
   await rehearse(second, [second]);
   expect(calls).toBe(2);
 });
+
+test.each([
+  ['BACKUP_SUCCESS_URL', ['backup', '--kind=scheduled']],
+  ['COPY_SUCCESS_URL', ['copy', '--scheduled']],
+])('a scheduled run that chooses no backup calls %s', async (variable, args) => {
+  await using receiver = createServer((_request, response) => response.end());
+  await once(receiver.listen(0, '127.0.0.1'), 'listening');
+  const env = { [variable]: `http://127.0.0.1:${(receiver.address() as AddressInfo).port}` };
+  const run = () =>
+    Promise.resolve({ data: { inventory: { count: 2, bytes: 1, newest: second } }, text: '' });
+  expect((await execute(args, { env, run })).stderr).toContain(`reported the success to ${variable}`);
+});

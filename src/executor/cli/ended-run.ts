@@ -19,8 +19,9 @@ export interface EndedRun {
   readonly dryRun?: boolean;
 }
 
-/** Whether the command line passes over a newer backup. On a machine that only rehearses, the file has no last backup to show that. */
-export function choseOlder({ argument = LATEST, before, data = {} }: EndedRun): boolean {
+/** Whether a rehearsal passes over a newer backup. On a machine that only rehearses, the file has no last backup to show that. */
+export function choseOlder({ command, argument = LATEST, before, data = {} }: EndedRun): boolean {
+  if (command !== 'rehearse') return false;
   if (argument === LATEST && before === undefined) return false;
   const { inventory, rehearsal } = data;
   return inventory !== undefined && (inventory.unusable ?? inventory.newest) !== rehearsal?.key;

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, relative, resolve, sep } from 'node:path';
 import { build, type OnResolveArgs, type Plugin } from 'esbuild';
@@ -96,9 +97,14 @@ function fileFor({ path, resolveDir, importer }: OnResolveArgs, source: string):
   const file = resolve(resolveDir, path);
   if (file.startsWith(SIMULATION + sep)) return file;
   // An edge uses the classes of the release that it is part of.
-  if (importer.startsWith(SIMULATION + sep)) return join(source, relative(SOURCE, file));
+  if (importer.startsWith(SIMULATION + sep)) return inRelease(source, relative(SOURCE, file));
   const edge = EDGES[relative(source, file)];
   return edge === undefined ? file : join(import.meta.dirname, 'edges', edge);
+}
+
+/** A file that an edge imports, in the source of a release. In earlier ones, `archive/` is `snapshot/`. */
+function inRelease(source: string, file: string): string {
+  return join(source, existsSync(join(source, file)) ? file : file.replace(/^archive\//, 'snapshot/'));
 }
 
 /** An entry point runs once, when it is loaded. As a function it can run for each process. */
