@@ -42,7 +42,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/chart/api-servers.test.ts': 'always',
   'integration/executor/restore.test.ts': 2,
   'integration/executor/breaks.test.ts': 'always',
-  'integration/executor/disasters.test.ts': 'always',
+  'integration/executor/disasters.test.ts': 1,
   'integration/executor/listing.test.ts': 1,
   'integration/executor/server-faults.test.ts': 1,
   'integration/executor/stolen-key.test.ts': 2,
