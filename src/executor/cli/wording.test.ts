@@ -132,6 +132,11 @@ describe('a setting has the name that the user wrote', () => {
     expect(stderr).toContain('(config): target.provider: ');
   });
 
+  test('and what the bucket lacks belongs in the file that has the bucket', async () => {
+    const mistaken = file('folder.yaml', 'bucket: /mnt/backups\ncluster: bao');
+    expect(await errorOf(['list', '--config', mistaken])).toContain(`set provider in ${mistaken} to file`);
+  });
+
   test('also for a server and its login', async () => {
     const server = file('server.yaml', 'address: ftp://localhost');
     expect(await errorOf(['backup', `--config=${server}`, ...FOLDER])).toContain(`address in ${server}: `);

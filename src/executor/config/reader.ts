@@ -27,6 +27,9 @@ function settingsOf(ref: SettingRef): typeof ENTRIES {
   return exact.length > 0 ? exact : within;
 }
 
+/** They complete the bucket's name, so one that is missing belongs in the file that has the bucket. */
+const BESIDE_BUCKET: readonly SettingName[] = ['provider', 'pathPrefix'];
+
 /** The reader of a run on a machine. A setting has the name that the user wrote, or else its flag. */
 export function machineReader({ sources, config, to }: Written): Reader {
   const nameOf = (ref: SettingRef): string => {
@@ -34,7 +37,10 @@ export function machineReader({ sources, config, to }: Written): Reader {
     const found = candidates.find(([name]) => name in sources) ?? candidates[0];
     if (found === undefined) return KUBERNETES.nameOf(ref);
     const [name, { flag, env }] = found;
-    return { flag: `--${flag}`, variable: env, file: `${flag} in ${config}` }[sources[name] ?? 'flag'];
+    const belongsInFile = BESIDE_BUCKET.includes(name) && sources.bucket === 'file';
+    return { flag: `--${flag}`, variable: env, file: `${flag} in ${config}` }[
+      sources[name] ?? (belongsInFile ? 'file' : 'flag')
+    ];
   };
   const nameInDestination = (ref: SettingRef): string => {
     const [, setting] = settingsOf(ref)[0] ?? [];
