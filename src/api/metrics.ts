@@ -50,7 +50,7 @@ export const CLUSTER_METRICS = {
     help: 'Unix time at which the last successful rehearsal of a restore ended. Absent if there was none.',
   },
   openbao_cluster_rehearsal_duration_seconds: {
-    help: 'Seconds from the start of its download until the sandbox was unsealed: the recovery time.',
+    help: 'Seconds from the start of its download until the sandbox was unsealed: a part of a recovery.',
   },
   openbao_cluster_rehearsal_data_age_seconds: {
     help: 'Age of the data in that sandbox in seconds: the recovery point.',

@@ -59,7 +59,7 @@ const rehearsal = z.object({
   recoverySeconds: z
     .number()
     .optional()
-    .describe('Seconds from the start of the download until the sandbox was unsealed: the recovery time.'),
+    .describe('Seconds from the start of the download until the sandbox was unsealed: a part of a recovery.'),
   dataAgeSeconds: z
     .number()
     .optional()
