@@ -25,6 +25,7 @@ export class Authority {
     this.#keys = keys;
   }
 
+  /** A new authority with this common name. */
   static async create(name: string): Promise<Authority> {
     const keys = await generateKeys();
     const certificate = await x509.X509CertificateGenerator.createSelfSigned({
