@@ -1,4 +1,4 @@
-import type { Words } from './words.ts';
+import { toned, words, type Words } from './words.ts';
 
 /**
  * Every way in which a run can fail, with the exit code of the process.
@@ -76,7 +76,7 @@ export type FailureCode = keyof typeof FAILURES;
 export interface FailureDetails {
   /** The fix, as a sentence. */
   readonly hint?: Words | undefined;
-  /** Tells failures with the same code apart, for callers that act on the difference. The module that throws it exports the name. */
+  /** Distinguishes failures with the same code, for callers that act on the difference. The module that throws it exports the name. */
   readonly reason?: string | undefined;
   /** The status of the response that is the failure. */
   readonly httpStatus?: number | undefined;
@@ -130,6 +130,12 @@ export function labelOf(failure: Failure): 'note' | 'error' {
   return failure instanceof Notice ? 'note' : 'error';
 }
 
+/** {@link labelOf} with its tone, and a colon. `detail` comes before the colon. */
+export function tonedLabel(failure: Failure, detail = ''): Words {
+  const label = labelOf(failure);
+  return toned(label === 'error' ? 'bad' : 'warning', `${label}${detail}:`);
+}
+
 /** `error` itself if it is a {@link Failure}; otherwise a new one with `code`, the same message, and `error` as its cause. */
 export function asFailure(error: unknown, code: FailureCode = 'internal'): Failure {
   return error instanceof Failure ? error : new Failure(code, messageOf(error), { cause: error });
@@ -144,7 +150,17 @@ export function messageOf(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? error.name;
 }
 
-/** Formats a failure for a status: message, code, and the hint if there is one. */
+/** A failure on one line: message, code, and the hint if there is one. */
+export function describeFailure({
+  code,
+  words: message,
+  hintWords,
+}: Pick<Failure, 'words' | 'hintWords'> & { readonly code: string }): Words {
+  const what = words`${message} (${code})`;
+  return hintWords === undefined ? what : words`${what}. ${hintWords}`;
+}
+
+/** {@link describeFailure} for a status. It also takes the failure of a report, which is worded already. */
 export function sentence({
   code,
   message,
@@ -154,8 +170,7 @@ export function sentence({
   readonly message: string;
   readonly hint?: string | undefined;
 }): string {
-  const what = `${withoutStop(message)} (${code})`;
-  return hint === undefined ? what : `${what}. ${hint}`;
+  return String(describeFailure({ code, words: withoutStop(message), hintWords: hint }));
 }
 
 /** A sentence without its final period. */

@@ -1,5 +1,5 @@
 /**
- * Text that is not worded yet. Code that finds a problem does not know who reads about it: a setting is a field to somebody with an
+ * Text that is not worded yet. Code that finds a problem does not know who reads about it: a setting is a field to a user with an
  * OpenBaoCluster, and a flag, a variable or a key of a file to others. So it states the parts, and a program words them once, at its edge.
  */
 
@@ -48,7 +48,7 @@ export interface Reader {
   readonly nameInDestination?: Reader['nameOf'] | undefined;
 }
 
-/** Somebody who reads a status, or the log of a Job. */
+/** The reader of a status, or of a Job's log. */
 export const KUBERNETES: Reader = {
   place: 'kubernetes',
   nameOf: (setting) => ('field' in setting ? setting.field : `--${setting.flag}`),

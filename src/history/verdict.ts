@@ -74,7 +74,7 @@ export function judge(history: History, query: LatestQuery): Verdict {
 }
 
 /**
- * Whether people may be told to accept `latest` in place of an earlier cluster's data. Not if a restore has replaced its data, and not if
+ * Whether a message may advise accepting `latest` in place of an earlier cluster's data. Not if a restore has replaced its data, and not if
  * it is empty: that is the backup of a cluster that was created again, and accepting it would hide the one with the secrets.
  */
 export function mayBeAccepted({ latest, doubts }: Pick<Verdict, 'latest' | 'doubts'>): boolean {

@@ -1,9 +1,8 @@
 import tab from '@bomb.sh/tab/commander';
 import { Command, CommanderError } from 'commander';
-import { asFailure, Failure, FAILURES, labelOf, sentence } from '../base/failure.ts';
-import { styleFor } from '../base/colour.ts';
-import { fitParagraph } from '../base/layout.ts';
-import { isAlarming, KUBERNETES, render, words, toned, type Words } from '../base/words.ts';
+import { asFailure, Failure, FAILURES, sentence, tonedLabel } from '../base/failure.ts';
+import { renderFor } from '../base/terminal.ts';
+import { isAlarming, words, type Words } from '../base/words.ts';
 import { HELP_LAYOUT, addTopics, explain, IN_TOPIC, type HelpText } from '../base/help.ts';
 import { causesOf, traceRequests } from '../base/verbose.ts';
 import { backupCommand } from './commands/backup.ts';
@@ -96,22 +95,13 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
       process.exitCode = error.exitCode === 0 ? 0 : FAILURES.config.exit;
     } else {
       const failure = asFailure(signal.aborted ? signal.reason : error);
-      const label = labelOf(failure);
-      log(words`${toned(label === 'error' ? 'bad' : 'warning', `${label}:`)} ${sentence(failure)}`);
+      log(words`${tonedLabel(failure)} ${sentence(failure)}`);
       for (const line of causesOf(failure)) debug(line);
       process.exitCode = failure.exitCode;
     }
   } finally {
     access?.close();
   }
-}
-
-function renderFor(stream: NodeJS.WriteStream, text: Words): string {
-  return render(text, {
-    ...KUBERNETES,
-    style: styleFor(stream),
-    fit: stream.isTTY ? fitParagraph : undefined,
-  });
 }
 
 /** `--quiet` must not hide the facts of a question. */

@@ -1,4 +1,5 @@
 import { digestOf } from '../base/digest.ts';
+import { isTrue } from '../kube/conditions.ts';
 import { LOADED } from '../api/cluster/unseal-rotation.ts';
 import {
   dataOfKeys,
@@ -87,10 +88,9 @@ function hasGeneratedKey(state: SealKeyState, present: KeyEntries): boolean {
 
 /** Whether a cluster that came back empty is given the keys of its predecessor's backups. */
 function isOfPredecessor(state: SealKeyState, present: KeyEntries, loaded: KeyEntries): boolean {
-  const { conditions = [] } = state.cluster?.status ?? {};
   const ids = idsIn(loaded);
   return (
-    conditions.some(({ type, status }) => type === 'PredecessorBackups' && status === 'True') &&
+    isTrue(state.cluster?.status?.conditions, 'PredecessorBackups') &&
     !ids.includes(digestOf(present.key)) &&
     keysOfBackups(state).some((id) => ids.includes(id))
   );

@@ -156,7 +156,7 @@ async function maintainAndScale(
 /** Milliseconds after an election by which OpenBao knows which members follow the new leader. */
 const AFTER_ELECTION = 20_000;
 
-/** Makes the maintenance due earlier, after a change that only OpenBao can tell the result of. */
+/** Makes the maintenance due earlier, after a change whose result only OpenBao knows. */
 async function advanceMaintenance(ctx: ClusterContext, members: readonly Member[]): Promise<void> {
   const { operator, cluster } = ctx;
   const { metadata, status: { leader } = {} } = cluster;

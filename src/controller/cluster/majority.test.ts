@@ -43,6 +43,6 @@ test('a zone that the spec selects is accepted, but one node in it is not', asyn
   expect(await adviceFor(['a1', 'a1', 'a3'], spec)).toMatch(/^node a1/);
 });
 
-test('an operator that may not list endpoints goes on without zones', async () => {
+test('an operator that may not list endpoints continues without zones', async () => {
   expect(await adviceFor(['a1', 'a2', 'a3'], {}, false)).toBeUndefined();
 });

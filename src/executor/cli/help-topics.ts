@@ -30,7 +30,7 @@ function topicOf(topic: Omit<SettingsTopic, 'items'>): SettingsTopic {
   return { ...topic, settings, items: () => itemsOf(settings.map(describedOption)) };
 }
 
-/** What a store needs, whoever provides it. */
+/** The settings that every provider takes. */
 const OF_EVERY_STORE: readonly SettingName[] = [
   'provider',
   'endpoint',

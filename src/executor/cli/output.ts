@@ -1,10 +1,9 @@
 import type { ExecutorReport } from '../../api/report.ts';
 import type { Settings } from '../../api/settings.ts';
-import { styleFor } from '../../base/colour.ts';
-import { labelOf, type Failure } from '../../base/failure.ts';
-import { fitParagraph } from '../../base/layout.ts';
+import { tonedLabel, type Failure } from '../../base/failure.ts';
+import { renderFor } from '../../base/terminal.ts';
 import { causesOf } from '../../base/verbose.ts';
-import { isAlarming, joinWords, render, toned, words, type Reader, type Words } from '../../base/words.ts';
+import { isAlarming, joinWords, words, type Reader, type Words } from '../../base/words.ts';
 import type { CommandResult } from './command.ts';
 import { Progress } from './progress.ts';
 
@@ -39,7 +38,7 @@ export class Output {
 
   /** Shows a line; with `--quiet` only a warning. */
   readonly log = (line: Words): void => {
-    if (!this.#isQuiet || isAlarming(line)) this.#progress.line(this.#wordFor(this.#stderr, line));
+    if (!this.#isQuiet || isAlarming(line)) this.#progress.line(renderFor(this.#stderr, line, this.#reader));
   };
 
   /** Shows a line only with `--verbose`. */
@@ -62,24 +61,15 @@ export class Output {
 
   #printText({ text, brief = text }: CommandResult): void {
     if (this.#isQuiet && brief === '') return;
-    this.#stdout.write(`${this.#wordFor(this.#stdout, this.#isQuiet ? brief : text)}\n`);
+    this.#stdout.write(`${renderFor(this.#stdout, this.#isQuiet ? brief : text, this.#reader)}\n`);
   }
 
   #printFailure(failure: Failure): void {
     const { code, hintWords = '', cause } = failure;
-    const label = labelOf(failure);
-    const first = words`${toned(label === 'error' ? 'bad' : 'warning', `${label} (${code}):`)} ${failure.words}`;
+    const first = words`${tonedLabel(failure, ` (${code})`)} ${failure.words}`;
     const stack = code === 'internal' && cause instanceof Error ? (cause.stack ?? '') : '';
     const lines = [first, hintWords, stack].filter((line) => line !== '');
-    this.#progress.line(this.#wordFor(this.#stderr, joinWords(lines, '\n')));
+    this.#progress.line(renderFor(this.#stderr, joinWords(lines, '\n'), this.#reader));
     for (const line of causesOf(failure)) this.debug(line);
-  }
-
-  #wordFor(stream: NodeJS.WriteStream, text: Words): string {
-    return render(text, {
-      ...this.#reader,
-      style: styleFor(stream),
-      fit: stream.isTTY ? fitParagraph : undefined,
-    });
   }
 }

@@ -1,7 +1,6 @@
-import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
+import { asFailure, describeFailure, Failure, type FailureCode } from '../../base/failure.ts';
 import type { Question } from '../../base/prompt.ts';
 import { sentences, warning, words, type Words } from '../../base/words.ts';
-import { describeFailure } from '../config/reader.ts';
 
 /** What happens on a terminal between showing a restore and sending it. */
 export interface ConsentInput {

@@ -1,7 +1,6 @@
 /** How a run's messages name its settings. */
 import { SETTINGS, type Setting, type SettingName } from '../../api/settings.ts';
-import type { Failure } from '../../base/failure.ts';
-import { KUBERNETES, words, type Reader, type SettingRef, type Words } from '../../base/words.ts';
+import { KUBERNETES, type Reader, type SettingRef } from '../../base/words.ts';
 
 /** Where a user has written a setting. */
 export type Source = 'flag' | 'variable' | 'file';
@@ -57,8 +56,3 @@ export const JOB_READER: Reader = {
     return path === undefined ? KUBERNETES.nameOf(ref) : `${path} of the copy`;
   },
 };
-
-/** A failure on one line, with its code and its fix. */
-export function describeFailure({ code, words: message, hintWords }: Failure): Words {
-  return hintWords === undefined ? words`${message} (${code})` : words`${message} (${code}). ${hintWords}`;
-}

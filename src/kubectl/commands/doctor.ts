@@ -16,7 +16,7 @@ import { onlySuggestsDoctor, wordAdvice, type WordedAdvice } from '../../advice/
 import type { Access } from '../connection/access.ts';
 import { adviceOnBucket, contradictsStatus, missingBackup } from '../diagnosis/bucket.ts';
 import { adviceOnNotify } from '../diagnosis/notify.ts';
-import { overviewOf, attentionIn, type Unchecked } from '../diagnosis/overview.ts';
+import { attentionIn, uncheckedIn, type Unchecked } from '../diagnosis/overview.ts';
 import { checkJob, runForReport, checkCopies, type CopyCheck } from '../jobs/check.ts';
 import { failureOf, type Progress } from '../jobs/wait-for-job.ts';
 import { describeAttention, noteUnchecked } from '../render/attention.ts';
@@ -107,7 +107,7 @@ export function doctorResult(
   more: readonly WordedAdvice[] = [],
   copies: readonly CopyCheck[] = [],
 ): DoctorResult {
-  const { unchecked } = overviewOf(state);
+  const unchecked = uncheckedIn(state);
   const { report } = outcome ?? {};
   return {
     check: report,

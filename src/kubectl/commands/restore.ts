@@ -99,7 +99,7 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
 }
 
 /**
- * Tells BACKUP from CLUSTER. An ID and `latest` are valid names too, so a single argument is the backup only if no cluster has that name.
+ * Distinguishes BACKUP from CLUSTER. An ID and `latest` are valid names too, so a single argument is the backup only if no cluster has that name.
  * @param clusters the names of those in the namespace
  * @returns the cluster's name and the backup, each undefined for the default
  * @throws {Failure} `config` with the command to type, if the arguments could mean something else
@@ -131,9 +131,11 @@ function unlessLatest(backup: string): string | undefined {
   return backup === 'latest' ? undefined : backup;
 }
 
+const LOCAL_PATH = /^\.{0,2}\//;
+
 /** A path counts, so that its refusal is about files. `obc/bao` does not: it is a mistyped cluster. */
 function looksLikeBackup(word: string): boolean {
-  return word === 'latest' || isShortId(word) || /^\.{0,2}\/|\.snap$/.test(word);
+  return word === 'latest' || isShortId(word) || word.endsWith('.snap') || LOCAL_PATH.test(word);
 }
 
 function requireOnlyBackup(argument: string, flag: string | undefined): void {
@@ -141,7 +143,7 @@ function requireOnlyBackup(argument: string, flag: string | undefined): void {
     throw new Failure('config', '--backup: the backup is also given as an argument', {
       hint: 'Remove one of them.',
     });
-  if (!/^\.{0,2}\//.test(argument)) return;
+  if (!LOCAL_PATH.test(argument)) return;
   throw new Failure('config', `${argument}: the plugin restores from the bucket, not from a file`, {
     hint: 'Upload the snapshot to the bucket of the cluster, and give its name there with --backup.',
   });

@@ -408,7 +408,7 @@ test('INIT-3: an empty start needs attention until ifNone is removed', () => {
   expect(startedWith('Fail')).toMatchObject({ state: 'healthy', attention: [], hints: [] });
 });
 
-test('a cluster with backups that a mistyped prefix would start empty is told to remove ifNone', () => {
+test('status advises removing ifNone once a cluster has backups', () => {
   const { state, hints } = afterInit('Restored', { ifNone: 'Initialize' }, { backup: 'old.snap' });
   expect([state, hints]).toEqual([
     'healthy',

@@ -131,7 +131,8 @@ function lacksLeader(
   return leader === undefined && servers === undefined && !unseen.includes('pods');
 }
 
-function uncheckedIn({ operator, sealKeys }: ClusterState): Unchecked[] {
+/** The checks that the user lacks the permissions for. */
+export function uncheckedIn({ operator, sealKeys }: ClusterState): Unchecked[] {
   return [
     ...(operator.state === 'unknown' ? (['operator'] as const) : []),
     ...(sealKeys === 'forbidden' ? (['sealKey'] as const) : []),

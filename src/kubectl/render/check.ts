@@ -1,18 +1,15 @@
+import { describeFinding, VERDICTS } from '../../api/describe-finding.ts';
 import { describePolicies, describeProtection } from '../../api/describe-protection.ts';
 import type { Inventory, ReportedResult } from '../../api/report.ts';
 import { describeWouldDelete } from '../../api/would-delete.ts';
 import { sentence } from '../../base/failure.ts';
-import { words, toned, paragraph, type Words } from '../../base/words.ts';
+import { words, toned, type Words } from '../../base/words.ts';
 import { printable } from '../../base/layout.ts';
 import type { CopyCheck } from '../jobs/check.ts';
 
-const OK = words`${toned('good', 'ok')}      `;
-const WARN = words`${toned('warning', 'warn')}    `;
-const FAILED = words`${toned('bad', 'FAILED')}  `;
-
 /** The line of `doctor` about a Job that has failed without findings. */
 export function describeFailedCheck(failure: NonNullable<CopyCheck['failure']>): Words {
-  return words`${FAILED}${sentence(failure)}`;
+  return words`${VERDICTS.failed}${sentence(failure)}`;
 }
 
 /** Formats the report of `backup-executor check`: its findings, the backups in the bucket, its protection, and policies. */
@@ -30,13 +27,8 @@ function findingsIn({ findings = [], failure }: ReportedResult): Words[] {
   // Older executors report only the hint of the first required check that failed.
   const worst = findings.find(({ ok, optional }) => !ok && !optional);
   return findings.flatMap((finding) => {
-    const { what, ok, optional, says, hint = finding === worst ? failure?.hint : undefined } = finding;
-    const label = ok ? OK : optional ? WARN : FAILED;
-    return [
-      paragraph(label, printable(`${what}: ${says}`)),
-      // Not wrapped: it may have a command.
-      ...(hint === undefined ? [] : [`        ${printable(hint)}`]),
-    ];
+    const { what, says, hint = finding === worst ? failure?.hint : undefined } = finding;
+    return describeFinding(finding, printable(`${what}: ${says}`), hint && printable(hint));
   });
 }
 

@@ -1,10 +1,11 @@
+import { describeFinding } from '../../../api/describe-finding.ts';
 import { describePolicies, describeProtection } from '../../../api/describe-protection.ts';
 import type { Inventory, ReportedFinding } from '../../../api/report.ts';
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { describeWouldDelete, type WouldDelete } from '../../../api/would-delete.ts';
 import { Failure } from '../../../base/failure.ts';
-import { flag, joinWords, paragraph, toned, words, type Unworded, type Words } from '../../../base/words.ts';
+import { flag, joinWords, paragraph, words, type Unworded, type Words } from '../../../base/words.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 import { isArchiveClass } from '../../../stores/store.ts';
 import { locationOf, openRepository, targetOf } from '../../config/repository.ts';
@@ -87,7 +88,7 @@ export const checkCommand: Command = {
       },
       text: joinWords(
         [
-          ...reported.flatMap(linesOf),
+          ...reported.flatMap((each) => describeFinding(each, words`${each.what}: ${each.says}`, each.hint)),
           ...describeInventory({ ...ofStore, inventory, latest }),
           ...describeChanges(inventory),
           ...describeWouldDelete(wouldDelete && isTerminal ? withIds(wouldDelete) : wouldDelete),
@@ -135,19 +136,6 @@ function reportFinding({
     code: failure?.code,
     hint: failure?.hintWords,
   };
-}
-
-function linesOf({ what, ok, optional, says, hint }: Unworded<ReportedFinding>): Words[] {
-  const verdict = ok
-    ? toned('good', 'ok    ')
-    : optional
-      ? toned('warning', 'warn  ')
-      : toned('bad', 'FAILED');
-  return [
-    paragraph(words`${verdict}  `, words`${what}: ${says}`),
-    // Not wrapped, since a hint may have a command.
-    ...(hint === undefined ? [] : [words`        ${hint}`]),
-  ];
 }
 
 function withIds({ oldestKept, examples, ...counts }: WouldDelete): WouldDelete {

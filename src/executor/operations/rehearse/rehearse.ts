@@ -1,5 +1,5 @@
 import { programName } from '../../../api/product.ts';
-import { asFailure, Failure } from '../../../base/failure.ts';
+import { asFailure, describeFailure, Failure } from '../../../base/failure.ts';
 import type { Sandbox } from '../../../sandbox/sandbox.ts';
 import { requireFacts, type BackupFacts } from '../../../archive/facts.ts';
 import { requireChecksumKey } from '../../inspect/checksum-key.ts';
@@ -69,11 +69,6 @@ export async function rehearse(input: RehearsalInput): Promise<RehearsalResult> 
     rehearsal: { ...last.rehearsal, damaged: damaged.slice(0, TRIES).map(({ key }) => key) },
     failure: last.failure === undefined ? offerOlderBackup(failure, last.rehearsal) : failure,
   };
-}
-
-function describeFailure(failure: Failure): Words {
-  const what = words`${failure.words} (${failure.code})`;
-  return failure.hintWords === undefined ? what : words`${what}. ${failure.hintWords}`;
 }
 
 /** Adds the older backup that passed to the failure of the newest. */
