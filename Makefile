@@ -88,11 +88,13 @@ kind-status: $(PACKAGES) ## Shows the cluster's node and pods
 kind-plan: $(PACKAGES) ## Says what kind-up would pull, build and create, and why
 	@$(WITH_OPENBAO) scripts/kind.ts up --plan
 
-.PHONY: app-images bundle docs release release-version
+.PHONY: app-images bundle archive docs release release-version
 app-images: $(PACKAGES) ## Builds the images of the operator and the backup executor
 	node scripts/app-images.ts
 bundle: $(PACKAGES) ## Bundles each program into dist/, with its Node
 	node scripts/bundle.ts
+archive: $(PACKAGES) ## Packs the programs with their Node, and prints the path; PLATFORM=linux-arm64 for another machine
+	@node scripts/release/archives.ts "$$PLATFORM"
 release: $(PACKAGES) ## Builds a candidate into release/; REGISTRY=ghcr.io/example publishes it, after its conformance
 	node scripts/release.ts $(if $(filter undefined,$(origin REGISTRY)),,"$$REGISTRY")
 release-version: $(PACKAGES) ## Prints the version, and fails unless TAG=v0.2.0 names it

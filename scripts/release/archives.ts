@@ -1,7 +1,7 @@
 /**
  * Packs the programs with their Node, one archive for each platform.
  *
- * `node scripts/release/archives.ts FOLDER [PLATFORM…]` builds only these, without the rest of a release.
+ * `node scripts/release/archives.ts [PLATFORM]` builds one into `archives/`, without the rest of a release, and prints its path.
  */
 import { cp, mkdir, mkdtempDisposable, rename, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -25,6 +25,18 @@ const { name, version } = packageJson;
 /** All platforms of a release. */
 export const PLATFORMS = Object.keys(NODE_PACKAGES) as Platform[];
 
+const NATIVE_PLATFORM = `linux-${NATIVE_ARCHITECTURE}`;
+
+/**
+ * The platform that `PLATFORM` names, or this machine's if it is empty.
+ * @throws if there is no archive for it
+ */
+export function choosePlatform(given: string): Platform {
+  const platform = PLATFORMS.find((each) => each === (given || NATIVE_PLATFORM));
+  if (platform !== undefined) return platform;
+  throw new Error(`PLATFORM is ${given}, and has to be one of these: ${PLATFORMS.join(', ')}.`);
+}
+
 /** The one folder in an archive, and its file name without `.tar.gz`. */
 export const archiveName = (platform: Platform): string => `${name}-${version}-${platform}`;
 
@@ -42,39 +54,50 @@ export interface ArchiveOptions {
 export async function packArchives(
   folder: string,
   packages: readonly BundledPackage[],
-  { platforms = PLATFORMS, compression = 6 }: ArchiveOptions = {},
+  { platforms = PLATFORMS, compression }: ArchiveOptions = {},
 ): Promise<void> {
   const licenses = await licensesOf(packages);
   const archives: PluginArchive[] = [];
   for (const platform of platforms) {
-    const top = archiveName(platform);
-    const file = `${top}.tar.gz`;
-    await using scratch = await mkdtempDisposable(join(tmpdir(), 'archive-'));
-    await collect(platform, join(scratch.path, top), licenses);
-    await step(`Pack ${file}`, () =>
-      run('tar', [
-        ...['--create', `--file=${resolve(folder, file)}`, `--use-compress-program=gzip -${compression}`],
-        // Unpacked by root, the files belong to root and can be run by all, whatever the builder's umask was.
-        ...['--owner=0', '--group=0', '--numeric-owner', '--mode=u=rwX,go=rX', '--sort=name'],
-        ...[`--directory=${scratch.path}`, top],
-      ]),
-    );
+    const file = await packArchive(folder, platform, licenses, compression);
     const { [file]: digest = '' } = await fileDigests(folder, [file]);
     archives.push({
       platform,
       file,
       sha256: digest.replace('sha256:', ''),
-      bin: `${top}/bin/kubectl-openbao`,
+      bin: `${archiveName(platform)}/bin/kubectl-openbao`,
     });
   }
   const manifest = krewManifest(version, archives, await readRepositoryUrl(process.env));
   await writeFile(join(folder, KREW_FILE), manifest);
 }
 
+/** Writes one archive into a folder, and returns its file name. */
+async function packArchive(
+  folder: string,
+  platform: Platform,
+  licenses: string,
+  compression = 6,
+): Promise<string> {
+  const top = archiveName(platform);
+  const file = `${top}.tar.gz`;
+  await using scratch = await mkdtempDisposable(join(tmpdir(), 'archive-'));
+  await collect(platform, join(scratch.path, top), licenses);
+  await step(`Pack ${file}`, () =>
+    run('tar', [
+      ...['--create', `--file=${resolve(folder, file)}`, `--use-compress-program=gzip -${compression}`],
+      // Unpacked by root, the files belong to root and can be run by all, whatever the builder's umask was.
+      ...['--owner=0', '--group=0', '--numeric-owner', '--mode=u=rwX,go=rX', '--sort=name'],
+      ...[`--directory=${scratch.path}`, top],
+    ]),
+  );
+  return file;
+}
+
 /** Fills the folder of one archive. It has no links, since krew refuses them. */
 async function collect(platform: Platform, top: string, licenses: string): Promise<void> {
   const lib = join(top, 'lib');
-  const isNative = platform === `linux-${NATIVE_ARCHITECTURE}`;
+  const isNative = platform === NATIVE_PLATFORM;
   // The executor's sandbox needs Linux.
   const programs = ['kubectl-openbao', ...(platform.startsWith('linux-') ? ['backup-executor'] : [])];
   await mkdir(lib, { recursive: true });
@@ -98,12 +121,11 @@ async function collect(platform: Platform, top: string, licenses: string): Promi
 
 if (import.meta.main) {
   await script(async () => {
-    const [folder, ...given] = process.argv.slice(2);
-    const platforms = PLATFORMS.filter((each) => given.length === 0 || given.includes(each));
-    if (folder === undefined || given.some((each) => !(each in NODE_PACKAGES))) {
-      throw new Error(`Give a folder, and any of these platforms: ${PLATFORMS.join(', ')}.`);
-    }
+    const platform = choosePlatform(process.argv[2] ?? '');
+    // Every bundling empties dist/, and release/ may hold a candidate.
+    const folder = join(ROOT, 'archives');
+    const licenses = await licensesOf(await step('Bundle the programs', bundle));
     await mkdir(folder, { recursive: true });
-    await packArchives(folder, await step('Bundle the programs', bundle), { platforms });
+    process.stdout.write(`${join(folder, await packArchive(folder, platform, licenses))}\n`);
   });
 }
