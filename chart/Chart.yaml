@@ -21,7 +21,7 @@ annotations:
     - name: backup-executor
       image: openbao/backup-executor:v0.2.0
     - name: openbao
-      image: openbao/openbao:2.6.2
+      image: openbao/openbao:2.6.6
   artifacthub.io/crds: |
     - kind: OpenBaoCluster
       version: v1alpha1

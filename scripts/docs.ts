@@ -4,7 +4,6 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { format, resolveConfig } from 'prettier';
-import { laterVersion } from '../emulators/versions.ts';
 import packageJson from '../package.json' with { type: 'json' };
 import { DEFAULT_OPENBAO_VERSION } from '../src/api/cluster/spec.ts';
 import { KINDS } from '../src/api/kinds.ts';
@@ -106,10 +105,10 @@ function api(): string {
   ].join('\n\n');
 }
 
-/** The guide of upgrades, whose examples go from the default version to the patch after it. */
+/** The guide of upgrades, whose examples go to the default version: a later patch may not exist. */
 const UPGRADES = (await readFile('docs/run/upgrades.md', 'utf8')).replaceAll(
   /(?<="version":"|^ *version: |openbao\/openbao:)\d+\.\d+\.\d+/gm,
-  laterVersion(1, DEFAULT_OPENBAO_VERSION),
+  DEFAULT_OPENBAO_VERSION,
 );
 
 /** Generated files that are formatted with Prettier. */

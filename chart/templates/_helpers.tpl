@@ -109,7 +109,7 @@ The version of OpenBao that a new cluster gets when it names none. With `helm up
 this value there is none.
 */}}
 {{- define "openbao-operator.defaultVersion" -}}
-{{- $version := toString (default "2.6.2" .Values.openbao.defaultVersion) -}}
+{{- $version := toString (default "2.6.6" .Values.openbao.defaultVersion) -}}
 {{- if not (regexMatch "^[0-9]+\\.[0-9]+\\.[0-9]+(-[0-9A-Za-z.-]+)?$" $version) -}}
 {{- fail (printf "openbao.defaultVersion: %q is not a version: write it like 1.2.3" $version) -}}
 {{- end -}}

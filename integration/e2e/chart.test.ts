@@ -124,7 +124,7 @@ test('an upgrade with --reuse-values from a chart without a default version gets
   expect(await render('openbao.defaultVersion=null')).toBe(await render());
 });
 
-test('an upgrade with --reuse-values from any release gets the same as one without', () =>
+test('an upgrade with --reuse-values from any release keeps its default version, and otherwise gets the same as one without', () =>
   inFolder(async (folder) => {
     const chart = await copyChart(folder);
     for (const release of RELEASES) {
@@ -132,7 +132,11 @@ test('an upgrade with --reuse-values from any release gets the same as one witho
       // What Helm does then: the defaults of the new chart are not read.
       await cp(join(source.folder, 'chart/values.yaml'), join(chart, 'values.yaml'));
       const inCluster = '--api-versions=apps/v1/Deployment';
-      expect(await renderAs('bao', chart, inCluster)).toBe(await render(inCluster));
+      const { openbao } = parse(await readFile(join(chart, 'values.yaml'), 'utf8')) as {
+        openbao?: { defaultVersion?: string };
+      };
+      const reused = `openbao.defaultVersion=${openbao?.defaultVersion ?? 'null'}`;
+      expect(await renderAs('bao', chart, inCluster)).toBe(await render(inCluster, reused));
     }
   }));
 

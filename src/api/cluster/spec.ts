@@ -12,10 +12,10 @@ import { unsealSchema } from './unseal.ts';
 import { upgradeSchema } from './upgrade.ts';
 
 /**
- * Default OpenBao version of new clusters: the newest one that has passed all test suites. `make docs` writes it into the chart, where an
- * installation can override it.
+ * Default OpenBao version of new clusters: the newest patch of the newest minor release that has passed all test suites. `make docs` writes
+ * it into the chart, where an installation can override it.
  */
-export const DEFAULT_OPENBAO_VERSION = '2.6.2';
+export const DEFAULT_OPENBAO_VERSION = '2.6.6';
 
 const storage = withRules(
   z.object({
