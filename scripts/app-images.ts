@@ -6,7 +6,6 @@ import { bundle } from './bundle.ts';
 import { digestFiles } from './digest.ts';
 import { ensureEngine } from './engine.ts';
 import { ensureImages } from './images.ts';
-import { pullImage } from './images/registry.ts';
 import { step } from './progress.ts';
 import { ProgramFailure, run } from './run.ts';
 import { script } from './script.ts';
@@ -35,9 +34,9 @@ const SOURCES =
   '{Dockerfile,LICENSE,package.json,package-lock.json,scripts/bundle.ts,scripts/bundle/*.ts,src/**/*.ts}';
 const SOURCE_LABEL = 'openbao-operator.source';
 
-/** Builds both, unless they exist and match the source. Those of a release are pulled if they are missing. */
+/** Builds both, unless they exist and match the source. Those of a release have to be on the engine. */
 export async function buildAppImages(): Promise<void> {
-  if (RELEASE !== undefined) return pullImages();
+  if (RELEASE !== undefined) return requireReleaseImages();
   const source = await digestFiles(ROOT, SOURCES);
   if (await matchSource(source)) return;
   await step('Bundle the programs', bundle);
@@ -98,10 +97,13 @@ export async function missingImages(images: AppImages): Promise<string[]> {
   return names.filter((_name, index) => ids[index] === '');
 }
 
-async function pullImages(): Promise<void> {
-  for (const name of await missingImages(APP_IMAGES)) {
-    await step(`Pull ${name}`, (at) => pullImage(name, at));
-  }
+/** They are never pulled: on Docker Hub these names are not ours. */
+async function requireReleaseImages(): Promise<void> {
+  const missing = await missingImages(APP_IMAGES);
+  if (missing.length === 0) return;
+  throw new Error(
+    `The engine lacks ${missing.join(' and ')}. Build a candidate with \`make release\`, or pull the images of that version from your registry and give them these names with \`docker tag\`.`,
+  );
 }
 
 async function matchSource(source: string): Promise<boolean> {

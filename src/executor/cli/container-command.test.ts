@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,9 +15,10 @@ const [, hcl = '', key = '', program = ''] = ['03:00,a.snap', 'server.hcl', 'sea
 );
 const args = ['recover', 'kv/a', '--backup', './03:00,a.snap', '--seal-file', hcl, '--file=out/a.json'];
 
-/** The words that a shell gives to docker. */
-function wordsOn(platform: NodeJS.Platform, ...more: string[]): string[] {
-  const command = containerCommand(
+const IMAGE = 'registry.example.com/backup-executor:v1.2.3';
+
+function commandOn(platform: NodeJS.Platform, ...more: string[]): string {
+  return containerCommand(
     {
       settings: { sealFile: hcl },
       env: { KEY: 'planted', REHEARSAL_ENV_A: 'planted', BAO_NAMESPACE: 'team', OTHER: 'planted' },
@@ -37,11 +38,19 @@ function wordsOn(platform: NodeJS.Platform, ...more: string[]): string[] {
       getgid: () => 100,
     },
   );
+}
+
+/** Runs a command in a shell whose docker prints its arguments. */
+function paste(command: string, env: NodeJS.ProcessEnv): SpawnSyncReturns<string> {
+  const script = `docker() { printf '%s\\n' "$@"; }; ${command}`;
+  return spawnSync('/bin/sh', ['-c', script], { env, encoding: 'utf8' });
+}
+
+/** The words that a shell gives to docker. */
+function wordsOn(platform: NodeJS.Platform, ...more: string[]): string[] {
+  const command = commandOn(platform, ...more);
   expect(command).not.toContain('planted');
-  return execFileSync('sh', ['-c', `docker() { printf '%s\\n' "$@"; }; ${command}`])
-    .toString()
-    .trim()
-    .split('\n');
+  return paste(command, { EXECUTOR_IMAGE: IMAGE }).stdout.trim().split('\n');
 }
 
 test('the command for our image has the same user, paths and variables, and writes only where the run would', () => {
@@ -52,7 +61,7 @@ test('the command for our image has the same user, paths and variables, and writ
     ...['/work', `${folder}/out`].map(bind),
     `--mount=type=bind,"source=${folder}/03:00,a.snap","target=${folder}/03:00,a.snap",readonly`,
     ...[hcl, key, program].map((path) => `${bind(path)},readonly`),
-    ...['openbao/backup-executor:v1.2.3', ...args, '--work-dir=/work', `--server-binary=${program}`],
+    ...[IMAGE, ...args, '--work-dir=/work', `--server-binary=${program}`],
   ]);
 });
 
@@ -60,4 +69,11 @@ test('on another system it first gets the program for Linux, and it never has th
   const words = wordsOn('darwin', '--endpoint=https://user:planted@store');
   expect(words).toContain('hashicorp/vault:2.0.1');
   expect(words.at(-1)).toBe('--server-binary=/server/program');
+});
+
+test.each([{}, { EXECUTOR_IMAGE: '' }])('with %j it runs no image, and says what to set', (env) => {
+  const { status, stdout, stderr } = paste(commandOn('linux'), env);
+  expect(status).not.toBe(0);
+  expect(stdout).toBe('');
+  expect(stderr).toContain('EXECUTOR_IMAGE: set it to your image of backup-executor 1.2.3');
 });

@@ -15,7 +15,6 @@ type Input = Pick<CommandInput, 'settings' | 'env' | 'argument' | 'options' | 'v
 /** How this program was started. */
 export type Invocation = Pick<NodeJS.Process, 'argv' | 'cwd' | 'platform' | 'getuid' | 'getgid'>;
 
-const IMAGE = 'openbao/backup-executor';
 const WRITTEN: ReadonlySet<string> = new Set(['reportFile', 'metricsFile'] satisfies SettingName[]);
 /** Variables of the stores' libraries, and others that select a seal or a namespace. */
 const OTHER_VARIABLES = /^((AWS|AZURE|GOOGLE)_\w+|(BAO|VAULT)_(NAMESPACE|SEAL_TYPE|ADDR))$/;
@@ -34,7 +33,7 @@ export function containerCommand(input: Input, sandbox: SandboxSettings, invocat
     : [ELSEWHERE.program, ELSEWHERE.folder];
   const written = new Set([...(isLinux ? [folder] : []), ...writtenFolders(input)].map(absolute));
   const read = [...new Set([...readPaths(input, sandbox), program].map(absolute))];
-  const lines = [
+  const options = [
     dockerRun(sandbox, invocation),
     [`--workdir=${invocation.cwd()}`, ...variableNames(input, sandbox).map((name) => `--env=${name}`)],
     ...[...written].map((path) => [mount(path)]),
@@ -42,11 +41,24 @@ export function containerCommand(input: Input, sandbox: SandboxSettings, invocat
       .filter((path) => !written.has(path) && existsSync(path))
       .map((path) => [`${mount(path)},readonly`]),
     ...(isLinux ? [] : [[`${ELSEWHERE.volume}:ro`, `--tmpfs=${folder}:exec,mode=1777`]]),
-    [`${IMAGE}:v${input.version}`, ...invocation.argv.slice(2).map(withoutPassword)],
-    [`--work-dir=${folder}`, `--server-binary=${program}`],
   ];
-  const run = lines.map((words) => words.map(shellWord).join(' ')).join(' \\\n  ');
+  const run = [
+    ...options.map(lineOf),
+    imageVariable(input.version),
+    lineOf(invocation.argv.slice(2).map(withoutPassword)),
+    lineOf([`--work-dir=${folder}`, `--server-binary=${program}`]),
+  ].join(' \\\n  ');
   return isLinux ? run : `${copyProgram(sandbox)} &&\n${run}`;
+}
+
+const lineOf = (words: readonly string[]): string => words.map(shellWord).join(' ');
+
+/**
+ * Stands for our image, and stops the shell until it is set. A release gets its registry after it was built, so this program cannot know
+ * the name, and a guess would give the seal key to whoever owns that name.
+ */
+function imageVariable(version: string): string {
+  return `"\${EXECUTOR_IMAGE:?set it to your image of backup-executor ${version}}"`;
 }
 
 /** Other systems have no program for Linux, and the folders that they share with a container cannot have sockets. */
@@ -74,7 +86,7 @@ function copyProgram({ maker = '' }: SandboxSettings): string {
   const [image, name] = product === 'Vault' ? ['hashicorp/vault', 'vault'] : ['openbao/openbao', 'bao'];
   const options = ['--rm', '--user=0', ELSEWHERE.volume, '--entrypoint=sh'];
   const script = `cp "$(command -v ${name})" ${ELSEWHERE.program}`;
-  return ['docker', 'run', ...options, `${image}:${version}`, '-c', script].map(shellWord).join(' ');
+  return lineOf(['docker', 'run', ...options, `${image}:${version}`, '-c', script]);
 }
 
 /** Unlike `--volume`, this takes the colons of a time in a file name. Its fields are CSV. */

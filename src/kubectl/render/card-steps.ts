@@ -27,10 +27,19 @@ export function kubernetesStepOf({ namespace, cluster, copy, seal, isExternal }:
   };
 }
 
+/**
+ * Whether an image of the executor has the name that a clone builds. Docker would look for it in an account on Docker Hub that is not
+ * ours, and run what it finds beside the seal key.
+ */
+export function isLocalBuild(executorImage: string): boolean {
+  return /^((index\.)?docker\.io\/)?openbao\//.test(executorImage);
+}
+
 /** The steps from an empty folder to a server with the data of a backup. */
 export function stepsOf(card: Card): Step[] {
   const { settings, seal, images, credentials } = card;
-  const executor = `run --rm --network container:bao ${shellWord(images.executor)}`;
+  const pull = isLocalBuild(images.executor) ? '--pull=never ' : '';
+  const executor = `run --rm ${pull}--network container:bao ${shellWord(images.executor)}`;
   const isShamir = seal.type === 'shamir';
   const folder = credentials.keys.length > 0 && { 'credentials-dir': 'credentials' };
   return [

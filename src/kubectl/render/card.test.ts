@@ -274,3 +274,15 @@ test('KEYFILE-6: the card takes its key from the key file, also from one that wa
   const { card } = await cardOf(cluster, { 'prod-unseal-key': dataOfKeys(rotated) });
   expect([card.seal.keyMissing, card.seal.sha256]).toEqual([undefined, expect.stringMatching(KEY_ID)]);
 });
+
+test.each([
+  ['openbao/backup-executor:v0.2.0', true],
+  ['docker.io/openbao/backup-executor:v0.2.0', true],
+  ['registry.example.com/openbao/backup-executor:v0.2.0', false],
+])('Docker is kept from pulling %s, as the name of a local build: %s', async (executor, isLocal) => {
+  const { card } = await cardOf(cluster);
+  const text = describeCard({ ...card, images: { ...card.images, executor } }, NOW);
+  expectOnePage(text);
+  expect(text.includes('executor() { run --rm --pull=never ')).toBe(isLocal);
+  expect(text.includes('built by make app-images')).toBe(isLocal);
+});

@@ -4,7 +4,7 @@ import { describeDoubt } from '../../health/doubts.ts';
 import type { RehearsalStatus } from '../../health/rehearsals.ts';
 import { breakCommand, WIDTH, wrap } from '../../base/layout.ts';
 import type { Card, CardSeal } from '../state/card.ts';
-import { kubernetesStepOf, stepsOf } from './card-steps.ts';
+import { isLocalBuild, kubernetesStepOf, stepsOf } from './card-steps.ts';
 
 /** Width of the label column. */
 const LABEL = 12;
@@ -51,7 +51,7 @@ function linesOf(card: Card, now: Date, gap: readonly string[]): string[] {
       doubt,
     ),
     ...part('Seal', ...sealIn(card), previousKeyIn(card.seal), olderKeys),
-    ...part('Images', images.openbao, images.executor),
+    ...part('Images', images.openbao, executorIn(card)),
     ...part('Rehearsal', rehearsalIn(rehearsal)),
     '',
     ...(back === undefined ? [] : [wrap(`INTO A NEW KUBERNETES. ${back.title}`, 0), ...back.commands, '']),
@@ -59,6 +59,10 @@ function linesOf(card: Card, now: Date, gap: readonly string[]): string[] {
     // Not indented: an indented END would not close its here-document.
     ...stepsOf(card).flatMap(({ title, commands }, at) => [...gap, `# ${at + 1}. ${title}`, ...commands]),
   ];
+}
+
+function executorIn({ images: { executor } }: Card): string {
+  return isLocalBuild(executor) ? `${executor}, built by make app-images` : executor;
 }
 
 function copiesOn({ copies = [] }: Card): string[] {
