@@ -169,7 +169,7 @@ test.concurrent(
     expect(output).toContain('Nothing was rehearsed.');
     expect(output).toContain('setpriv: not installed; perl: not installed; python3: not installed');
     expect(output).toMatch(
-      /\ndocker run [^]*--env=OLD_KEY[^]*seal\.key[^]*openbao\/backup-executor:v\S+ rehearse \.\/bao\.snap/,
+      /\ndocker run [^]*--env=OLD_KEY[^]*seal\.key[^]*"\$\{EXECUTOR_IMAGE:\?[^}]+\}" \\\n +rehearse \.\/bao\.snap/,
     );
   },
 );
