@@ -8,7 +8,7 @@ import { cpus, loadavg, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { IMAGES } from '../../emulators/images.ts';
-import { copyProgram } from '../sandbox/executor-container.ts';
+import { copyProgram } from '../servers/program.ts';
 import { bundlePrograms } from '../../scripts/bundle.ts';
 import { ensureEngine } from '../../scripts/engine.ts';
 import { step } from '../../scripts/progress.ts';

@@ -4,9 +4,8 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
-import { IMAGES } from '../../emulators/images.ts';
 import { bundlePrograms } from '../../scripts/bundle.ts';
-import { copyFromImage } from '../../scripts/kind/tools.ts';
+import { copyProgram } from '../servers/program.ts';
 import { merge, type ClusterManifest } from '../../src/api/testing/examples.ts';
 import { Secret } from '../../src/kube/kinds.ts';
 import { OpenBaoClusters } from '../../src/model/clusters.ts';
@@ -27,7 +26,7 @@ const tools = shared(async () => {
   await bundlePrograms(join(folder.path, 'programs'), 'kubectl-openbao');
   const script = `#!/bin/sh\nexec "${process.execPath}" "${folder.path}/programs/kubectl-openbao.mjs" "$@"\n`;
   await writeFile(join(folder.path, 'kubectl-openbao'), script, { mode: 0o755 });
-  await copyFromImage(IMAGES.openbao, '/bin/bao', join(folder.path, 'bao'));
+  await copyProgram('bao', folder.path);
   return folder;
 });
 

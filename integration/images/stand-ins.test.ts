@@ -3,7 +3,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { IMAGES, NATIVE_BASE } from '../../emulators/images.ts';
+import { VERSIONS } from '../../emulators/versions.ts';
+import { RECIPE_LABEL } from '../../scripts/fallback/images/build.ts';
 import { run } from '../../scripts/run.ts';
+import { isOlder } from '../../src/base/version.ts';
 
 const inImage = (image: string, program: string, ...args: string[]): Promise<string> =>
   run('docker', ['run', '--rm', '--network=none', `--entrypoint=${program}`, image, ...args]);
@@ -28,4 +31,24 @@ test.each([
   const script = 'for name; do command -v "$name" >/dev/null && echo "$name"; done; readlink /bin/sh';
   const found = await inImage(IMAGES[key], 'sh', '-c', script, 'sh', program, 'bash', 'perl', 'apt-get');
   expect(found.split('\n')).toEqual([program, '/bin/busybox']);
+});
+
+test("openbao has the layout of the chart's default, unless it is an older published image", async () => {
+  const inspected = await run('docker', ['image', 'inspect', '--format={{json .Config}}', IMAGES.openbao]);
+  const {
+    User = '',
+    Volumes,
+    Labels,
+  } = JSON.parse(inspected) as { User?: string; Volumes: object; Labels?: object | null };
+  const isCurrent = RECIPE_LABEL in (Labels ?? {}) || !isOlder(VERSIONS.openbao, '2.6.0');
+  const script = 'ls /bin/bao /usr/bin/bao 2>/dev/null; id -u openbao; id -g openbao';
+  expect({
+    found: (await inImage(IMAGES.openbao, 'sh', '-c', script)).split('\n'),
+    user: User,
+    volumes: Object.keys(Volumes),
+  }).toEqual({
+    found: [isCurrent ? '/usr/bin/bao' : '/bin/bao', '100', '1000'],
+    user: isCurrent ? 'openbao' : '',
+    volumes: ['/openbao/file', '/openbao/logs'],
+  });
 });

@@ -7,7 +7,7 @@ import http from 'node:http';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { SNAPSHOT_POLICY } from '../../src/model/backup-login.ts';
-import { copyProgram } from '../sandbox/executor-container.ts';
+import { copyProgram } from '../servers/program.ts';
 import { Authority, authority } from '../../src/base/testing/certificates.ts';
 import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { freePort } from '../servers/free-port.ts';

@@ -5,9 +5,9 @@ import { GenericContainer, type StartedTestContainer } from 'testcontainers';
 import { IMAGES, NATIVE_BASE, type ImageKey } from '../../emulators/images.ts';
 import { ensureImages } from '../../scripts/images.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
-import { run } from '../../scripts/run.ts';
 import { EXECUTOR } from '../bundles.ts';
-import { SERVER_IMAGES, type OpenBaoServer, type ServerProgram } from '../servers/openbao.ts';
+import type { OpenBaoServer, ServerProgram } from '../servers/openbao.ts';
+import { copyProgram } from '../servers/program.ts';
 import { ownerLabel } from '../../scripts/orphans.ts';
 
 const REPOSITORY = resolve(import.meta.dirname, '../..');
@@ -18,13 +18,6 @@ export async function transitSealAt(keeper: OpenBaoServer): Promise<{ readonly t
   await keeper.write('transit/keys/seal', {});
   const address = keeper.nodes[0]?.addressForContainers();
   return { transit: { address, token: await keeper.adminToken(), mount_path: 'transit/', key_name: 'seal' } };
-}
-
-/** Copies a server's program out of its image. Its folder there depends on the version, and newer images do not run as root. */
-export async function copyProgram(program: ServerProgram, folder: string): Promise<void> {
-  const options = ['--rm', '--pull=never', '--network=none', '--user=0', `--volume=${folder}:/out`];
-  const copy = `cp "$(command -v ${program})" /out/`;
-  await run('docker', ['run', ...options, '--entrypoint=sh', SERVER_IMAGES[program], '-c', copy]);
 }
 
 /** Where and as whom a command runs; by default in `/`, as root. */

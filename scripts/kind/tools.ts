@@ -36,7 +36,7 @@ export async function ensureTools(): Promise<Tools> {
 }
 
 /** Copies a file out of an image. */
-export async function copyFromImage(image: string, from: string, to: string): Promise<void> {
+async function copyFromImage(image: string, from: string, to: string): Promise<void> {
   const labels = Object.entries(ownerLabel).map(([name, value]) => `--label=${name}=${value}`);
   const container = await run('docker', ['create', ...labels, image]);
   try {

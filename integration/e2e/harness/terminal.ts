@@ -5,9 +5,8 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { expect } from '@jest/globals';
-import { IMAGES } from '../../../emulators/images.ts';
 import { bundlePrograms } from '../../../scripts/bundle.ts';
-import { copyFromImage } from '../../../scripts/kind/tools.ts';
+import { copyProgram } from '../../servers/program.ts';
 import { run } from '../../../scripts/run.ts';
 
 /** Node cannot open a pseudo-terminal. When this program is killed, the terminal closes and its processes get SIGHUP. */
@@ -66,7 +65,7 @@ export class Terminal implements AsyncDisposable {
   /** A terminal that also has the real `bao`. */
   static async withBao(namespace: string): Promise<Terminal> {
     const terminal = await Terminal.open(namespace);
-    await copyFromImage(IMAGES.openbao, '/bin/bao', join(terminal.#home, 'bin/bao'));
+    await copyProgram('bao', join(terminal.#home, 'bin'));
     return terminal;
   }
 

@@ -188,21 +188,38 @@ test('backups that wait for a change resume while the cluster is paused', async 
   await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False', reason: 'UpToDate' });
 });
 
-test('members get certificates of a new CA where the old one is lost', async () => {
-  const { namespace, authority } = bao().names;
+test('members get certificates of a new CA where the old one is lost, and new members join them', async () => {
+  const { namespace, authority, certificate } = bao().names;
   const members = ['bao-0', 'bao-1', 'bao-2'];
-  const before = await Promise.all(members.map((name) => space().client.get(Pod, { namespace, name })));
+  const podIds = (): Promise<(string | undefined)[]> =>
+    Promise.all(
+      members.map(async (name) => (await space().client.get(Pod, { namespace, name }))?.metadata.uid),
+    );
+  const before = await podIds();
+  const old = await space().client.get(Secret, { namespace, name: certificate });
   await space().client.delete(Secret, { namespace, name: authority });
   await space().kubectl('annotate', 'obc', 'bao', 'test=new-authority');
-  const replaced = members.map((member, index) =>
-    space().until(
-      Pod,
-      member,
-      'is another one',
-      ({ metadata }) => metadata.uid !== before[index]?.metadata.uid,
-    ),
+  await space().until(
+    Secret,
+    certificate,
+    'has the new CA',
+    ({ data }) => data?.['ca.crt'] !== old?.data?.['ca.crt'],
   );
-  await Promise.all(replaced);
+  if (reloadsCertificate(IMAGES.openbao)) {
+    for (const member of members)
+      await until(`${member} serves the new certificate`, () => servesCurrentCertificate(member), 240_000);
+    expect(await podIds()).toEqual(before);
+  } else {
+    await Promise.all(
+      members.map((member) =>
+        space().until(Pod, member, 'is another one', ({ metadata }) => !before.includes(metadata.uid)),
+      ),
+    );
+  }
+  await bao().change({ replicas: 1 });
+  await space().kubectl('wait', '--for=delete', 'pod/bao-1', 'pod/bao-2', '--timeout=3m');
+  await bao().change({ replicas: 3 });
   await using renewed = await ManagedCluster.reach(space(), 'bao', 3);
+  await until('all three have joined', async () => (await peers(renewed)).length === 3);
   expect(await renewed.secret('kept')).toBe('beyond the end');
 });

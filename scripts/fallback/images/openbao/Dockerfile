@@ -1,8 +1,11 @@
+# Program, user, folders and volumes are where the published image of the chart's default has them, whatever the version.
 FROM localhost/openbao-operator/busybox:test
-# The user, its numbers and its folders are those of the published image.
+COPY bao /usr/bin/
 RUN echo openbao:x:100:1000::/home/openbao:/sbin/nologin >>/etc/passwd \
  && echo openbao:x:1000: >>/etc/group \
- && mkdir -p /openbao/config /openbao/file /openbao/logs \
- && chown -R openbao:openbao /openbao
-COPY bao /bin/
+ && mkdir -p /home/openbao /openbao/config /openbao/file /openbao/logs \
+ && chown -R openbao:openbao /home/openbao /openbao \
+ && ln -s /usr/bin/bao /usr/bin/vault
+VOLUME /openbao/logs /openbao/file
 EXPOSE 8200
+USER openbao
