@@ -1,8 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { expect, test } from '@jest/globals';
+import { VERSIONS } from '../../../emulators/versions.ts';
 import { APP_IMAGES } from '../../../scripts/app-images.ts';
 import { PolicyEnforcer } from '../harness/policy-enforcer.ts';
 import { messageOf } from '../../../src/base/failure.ts';
+import { isOlder } from '../../../src/base/version.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { NetworkPolicy, Pod } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
@@ -88,6 +90,7 @@ test('NET-1: backups reach the store when the network lets them, and name the fi
 test('a namespace for hardened clusters takes no others, and its clusters report what they lack', async () => {
   const { message } = await untilCondition(space(), 'bao', { type: 'ProductionReady', status: 'False' });
   expect(message).toContain('spec.backup.schedule');
+  expect(/spec\.version: .*GHSA-j6wc-jpvg-xfxq/.test(message)).toBe(isOlder(VERSIONS.openbao, '2.6.3'));
   await space().kubectl('label', 'namespace', space().name, 'openbao.org/profile=Hardened');
   const refusal = `the namespace ${space().name} is labelled openbao.org/profile=Hardened: set spec.profile`;
   // The API server hears of labels a moment later.

@@ -13,6 +13,7 @@ import { apartFindings, clusterFindings, weakQuorumFindings } from './member-fin
 import type { Mode } from './mode.ts';
 import type { Observed } from './observe.ts';
 import { productionFinding } from './production.ts';
+import { runningVersion } from './running-version.ts';
 import { growingVolume, shrinkFinding } from './volumes.ts';
 
 /** The findings of the parts that also contribute other fields of the status. */
@@ -36,6 +37,7 @@ export function conditionsOf(
     productionFinding(ctx.spec, backups.findings, {
       adminSecret: observed.hasGeneratedPassword ? ctx.names.admin : undefined,
       majority: observed.majority,
+      version: runningVersion(ctx.spec, observed, ctx.cluster.status),
     }),
     ...parts.certificates,
     ...modeFindings(observed.mode),

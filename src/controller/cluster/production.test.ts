@@ -48,3 +48,34 @@ test('backups have to be verified, scheduled and encrypted in transit', () => {
     'a verified backup: no such bucket',
   ]);
 });
+
+test.each([
+  [{}, 'spec.version: %s. Upgrade to'],
+  [{ image: 'mirror.test/bao:2.6.2', version: '2.6.2' }, 'spec.version and spec.image: %s. Upgrade to'],
+  [
+    {
+      external: { addresses: ['https://bao:8200'] },
+      initFrom: undefined,
+      unseal: undefined,
+      resources: undefined,
+    },
+    'spec.external: %s. Upgrade the servers to',
+  ],
+])('with %j a critical advisory is named with its fix and the field', (fields, advice) => {
+  const spec = clusterSpecSchema.parse({ ...whole, ...fields });
+  const problem = 'OpenBao 2.6.2 has the critical advisory GHSA-j6wc-jpvg-xfxq';
+  expect(productionFinding(spec, [healthy], { version: '2.6.2' })).toMatchObject({
+    status: 'False',
+    reason: 'Incomplete',
+    message: `${advice.replace('%s', problem)} 2.6.3, 2.7.0 or a later patch`,
+  });
+  expect(productionFinding(spec, [healthy], { version: '2.6.3' })).toMatchObject({ status: 'True' });
+});
+
+test('several advisories come before all else, with the versions that fix them all', () => {
+  const { message } = productionFinding(clusterSpecSchema.parse({}), [], { version: '2.6.1' });
+  expect(message.split('; ')[0]).toBe(
+    'spec.version: OpenBao 2.6.1 has the critical advisories GHSA-j6wc-jpvg-xfxq, GHSA-rh46-vc3j-w2w3. ' +
+      'Upgrade to 2.6.3, 2.7.0 or a later patch',
+  );
+});

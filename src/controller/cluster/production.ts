@@ -1,5 +1,6 @@
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { Finding } from '../../kube/conditions.ts';
+import { criticalAdvisoriesOf } from '../../model/advisories.ts';
 import { ZONE } from '../../model/names.ts';
 import type { Majority } from './majority.ts';
 
@@ -67,6 +68,8 @@ interface Circumstances {
   /** The Secret with a generated password that is to be replaced. */
   readonly adminSecret?: string | undefined;
   readonly majority?: Majority | undefined;
+  /** The version of OpenBao that runs, which differs from that of the spec until an upgrade has ended. */
+  readonly version?: string | undefined;
 }
 
 /**
@@ -76,14 +79,15 @@ interface Circumstances {
 export function productionFinding(
   spec: ClusterSpec,
   backups: readonly Finding[],
-  { adminSecret, majority }: Circumstances = {},
+  { adminSecret, majority, version }: Circumstances = {},
 ): Finding {
   const type = 'ProductionReady';
   const health = backups.find((finding) => finding.type === 'BackupHealthy');
   const recommendations = [...(spec.external === undefined ? FOR_SERVERS : FOR_EXTERNAL), ...FOR_BACKUPS];
-  const missing = recommendations
-    .filter(([isMissing]) => isMissing(spec))
-    .map(([, advice]) => `spec.${advice}`);
+  const missing = [
+    ...adviceOnVersion(spec, version),
+    ...recommendations.filter(([isMissing]) => isMissing(spec)).map(([, advice]) => `spec.${advice}`),
+  ];
   if (majority !== undefined) missing.push(adviceOnMajority(majority));
   if (adminSecret !== undefined) {
     missing.push(
@@ -94,6 +98,18 @@ export function productionFinding(
   return missing.length === 0
     ? { type, status: 'True', reason: 'Complete', message: 'all recommendations are met' }
     : { type, status: 'False', reason: 'Incomplete', message: missing.join('; ') };
+}
+
+function adviceOnVersion({ external, image }: ClusterSpec, version: string | undefined): string[] {
+  const advisories = criticalAdvisoriesOf(version);
+  const [newest] = advisories;
+  if (newest === undefined) return [];
+  const ids = advisories.map(({ id }) => id).join(', ');
+  const problem = `OpenBao ${version} has the critical ${advisories.length === 1 ? 'advisory' : 'advisories'} ${ids}`;
+  const fixed = `${newest.fixedIn.join(', ')} or a later patch`;
+  if (external !== undefined) return [`spec.external: ${problem}. Upgrade the servers to ${fixed}`];
+  const fields = image === undefined ? 'spec.version' : 'spec.version and spec.image';
+  return [`${fields}: ${problem}. Upgrade to ${fixed}`];
 }
 
 function adviceOnMajority({ kind, name, pods }: Majority): string {
