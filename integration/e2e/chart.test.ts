@@ -117,6 +117,7 @@ test('deleting the install.yaml of a release deletes no CRD and no namespace', a
 test('the default version reaches the CRD and the operator', async () => {
   const text = await render('openbao.defaultVersion=1.2.3');
   expect(text).toContain('default: "1.2.3"\n');
+  expect(text).toContain('self.spec.version != "1.2.3" || oldSelf.status.version.startsWith("1.2.3")');
   expect(text).toMatch(/OPERATOR_OPENBAO_VERSION\n\s+value: 1\.2\.3\n/);
 });
 

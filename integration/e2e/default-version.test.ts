@@ -1,7 +1,11 @@
+import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
+import { RELEASES } from '../../scripts/release/earlier-releases.ts';
+import { ReleasedSource } from '../../scripts/release/earlier-source.ts';
 import { run } from '../../scripts/run.ts';
+import { DEFAULT_OPENBAO_VERSION } from '../../src/api/cluster/spec.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { TestNamespace } from './harness/namespace.ts';
@@ -15,12 +19,13 @@ const PLURAL = 'versionedclusters';
 
 const space = shared(() => TestNamespace.create('default-version'));
 
-/** Installs or upgrades the CRD as the chart renders it, and waits until new clusters get this version. */
-async function installCrd(version: string): Promise<void> {
+/** Installs or upgrades the CRD as a chart renders it, and waits until new clusters get its default version, which it returns. */
+async function installCrd(chart: string, ...options: readonly string[]): Promise<string> {
   const crd = await run('helm', [
-    ...['template', 'bao', CHART, '--kube-version=1.34', '--show-only=templates/crds/openbaoclusters.yaml'],
-    `--set=openbao.defaultVersion=${version}`,
+    ...['template', 'bao', chart, '--kube-version=1.34', '--show-only=templates/crds/openbaoclusters.yaml'],
+    ...options,
   ]);
+  const [, version = ''] = /^ +default: "?(\d+\.\d+\.\d+)"?$/m.exec(crd) ?? [];
   const renamed = parse(crd.replaceAll('openbao.org', GROUP).replaceAll('openbaoclusters', PLURAL)) as {
     spec: { names: object };
   };
@@ -31,6 +36,7 @@ async function installCrd(version: string): Promise<void> {
     const made = await apply('any', '--dry-run=server', '--output=jsonpath={.spec.version}').catch(() => '');
     return made === version;
   });
+  return version;
 }
 
 const apply = (name: string, ...options: readonly string[]): Promise<string> =>
@@ -49,15 +55,21 @@ async function versions(): Promise<string> {
   return space().kubectl('get', `${PLURAL}.${GROUP}`, '--output=jsonpath={.items[*].spec.version}');
 }
 
+const patch = (name: string, fields: object, ...options: readonly string[]): Promise<string> =>
+  space().kubectl(
+    ...['patch', `${PLURAL}.${GROUP}/${name}`, '--type=merge', `--patch=${JSON.stringify(fields)}`],
+    ...options,
+  );
+
 afterAll(() => run('kubectl', ['delete', 'crd', `${PLURAL}.${GROUP}`, '--wait=false']));
 
 test('another default version is for new clusters: those that exist keep theirs, also when they are applied again', async () => {
-  await installCrd(OLD);
+  await installCrd(CHART, `--set=openbao.defaultVersion=${OLD}`);
   await apply('by-client');
   await apply('by-server', '--server-side');
   expect(await versions()).toBe(`${OLD} ${OLD}`);
 
-  await installCrd(NEW);
+  await installCrd(CHART, `--set=openbao.defaultVersion=${NEW}`);
   expect(await versions()).toBe(`${OLD} ${OLD}`);
   await apply('by-client');
   await apply('by-server', '--server-side');
@@ -82,3 +94,44 @@ test('a cluster without a spec is stored without a version, so that the operator
     /^bare *$/,
   );
 });
+
+test('its first spec does not upgrade it to the default, unless it runs that or names another version', async () => {
+  const runs = (version: string) => patch('bare', { status: { version } }, '--subresource=status');
+  const versionWith = (spec: object, ...options: readonly string[]) =>
+    patch('bare', { spec }, '--output=jsonpath={.spec.version}', ...options);
+  await runs(NEW);
+  expect(await versionWith({ paused: true }, '--dry-run=server')).toBe(NEW);
+
+  await runs(OLD);
+  await expect(versionWith({ paused: true })).rejects.toThrow('set spec.version to the version in');
+  expect(await versionWith({ version: '1.4.0' }, '--dry-run=server')).toBe('1.4.0');
+  expect(await versionWith({ paused: true, version: OLD })).toBe(OLD);
+  expect(await versionWith({ version: NEW })).toBe(NEW);
+});
+
+test.each(RELEASES)(
+  'clusters of release $version ($commit) keep its default after an upgrade, with and without --reuse-values',
+  async (release) => {
+    await space().kubectl('delete', `${PLURAL}.${GROUP}`, '--all');
+    await using source = await ReleasedSource.of(release, 'chart', 'Chart.yaml');
+    const released = join(source.folder, 'chart');
+    const old = await installCrd(released);
+    expect(old).not.toBe(DEFAULT_OPENBAO_VERSION);
+    const applied = async (): Promise<string> => {
+      await apply('by-client');
+      await apply('by-server', '--server-side');
+      return versions();
+    };
+    expect(await applied()).toBe(`${old} ${old}`);
+
+    // What Helm does with --reuse-values: the defaults of the new chart are not read.
+    const reusing = join(source.folder, 'reusing');
+    await cp(CHART, reusing, { recursive: true });
+    await cp(join(released, 'values.yaml'), join(reusing, 'values.yaml'));
+    await installCrd(reusing);
+    expect(await applied()).toBe(`${old} ${old}`);
+
+    expect(await installCrd(CHART)).toBe(DEFAULT_OPENBAO_VERSION);
+    expect(await applied()).toBe(`${old} ${old}`);
+  },
+);

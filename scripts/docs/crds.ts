@@ -49,10 +49,13 @@ function compactYaml(value: object): string {
 
 /** The version of OpenBao is the one default that an installation may choose. */
 function chosenDefaults(text: string): string {
-  return text.replace(
-    `default: ${DEFAULT_OPENBAO_VERSION}\n`,
-    'default: {{ include "openbao-operator.defaultVersion" . | quote }}\n',
-  );
+  const chosen = 'include "openbao-operator.defaultVersion" .';
+  // Members report their version without a variant such as `-ubi`.
+  const reported = `${chosen} | splitList "-" | first`;
+  return text
+    .replace(`default: ${DEFAULT_OPENBAO_VERSION}\n`, `default: {{ ${chosen} | quote }}\n`)
+    .replace(`version != "${DEFAULT_OPENBAO_VERSION}"`, `version != {{ ${chosen} | quote }}`)
+    .replace(`startsWith("${DEFAULT_OPENBAO_VERSION}")`, `startsWith({{ ${reported} | quote }})`);
 }
 
 /** Escapes text so that Helm prints it unchanged. */

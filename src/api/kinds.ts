@@ -1,4 +1,5 @@
 import { copyJobNameRule } from './cluster/copies.ts';
+import { firstSpecRule } from './cluster/first-spec.ts';
 import { clusterSpecSchema } from './cluster/spec.ts';
 import { clusterStatusSchema } from './cluster/status.ts';
 import type { Column, KindDefinition } from './crd.ts';
@@ -47,6 +48,7 @@ export const KINDS: readonly KindDefinition[] = [
           '<name>-rehearsal: leave rehearsal out, or create the cluster under a shorter name',
       },
       copyJobNameRule,
+      firstSpecRule,
     ],
     columns: [
       { name: 'Ready', type: 'string', jsonPath: `${condition('Ready')}.status` },

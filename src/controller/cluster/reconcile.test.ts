@@ -116,7 +116,7 @@ test('a cluster that is made again never has its data opened by an older version
 
 test('a cluster that was stored without a version keeps the one that it runs when the default changes', async () => {
   const kube = new OperatorFixture();
-  // Only an earlier CRD leaves a cluster without a spec: the present one has a default for it.
+  // The API server stores a cluster that has no spec without a version.
   const { clusters } = kube.operator;
   const get = clusters.get.bind(clusters);
   clusters.get = (key) => merged(get(key) ?? {}, { spec: { version: null } }) as never;
