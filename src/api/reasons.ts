@@ -160,6 +160,12 @@ export const CLUSTER_CONDITIONS = {
         'The data was written by a newer version. [Roll back](../run/upgrades.md#roll-back) with a backup. Also sets `Stalled`.',
       SealNeedsPlugin:
         'The new version does not include the seal of the cluster: configure [its plugin](../run/production.md#seal-plugins). Also sets `Stalled`.',
+      MountsNeedPlugins:
+        'The new version does not include the types of some auth methods or secrets engines: ' +
+        '[move them to plugins](../run/upgrades.md#ldap-kerberos-and-radius). Also sets `Stalled`.',
+      MountsNotChecked:
+        'The operator cannot tell whether the new version includes the types of all mounts: ' +
+        '[check them yourself](../run/upgrades.md#ldap-kerberos-and-radius). Also sets `Stalled` if it lacks the right to read them.',
       BlueGreenImpossible:
         'Blue/green cannot upgrade to [this version](../run/upgrades.md#bluegreen). Also sets `Stalled`.',
       LoginRefused:
@@ -184,7 +190,8 @@ export const CLUSTER_CONDITIONS = {
     description: 'What a cluster lacks for [production](../run/production.md). It changes nothing.',
     reasons: {
       Complete: 'It lacks nothing.',
-      Incomplete: 'The message lists what it lacks, field by field.',
+      Incomplete:
+        'The message lists what it lacks, field by field, and the known critical advisories of its OpenBao.',
     },
   },
 } as const satisfies Readonly<Record<string, ConditionType>>;

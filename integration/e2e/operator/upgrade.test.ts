@@ -3,6 +3,7 @@ import { laterVersion, missingImage, VERSIONS } from '../../../emulators/version
 import { backupSchema, type BackupSpec } from '../../../src/api/cluster/backup.ts';
 import { clusterSpecSchema } from '../../../src/api/cluster/spec.ts';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
+import { isOlder } from '../../../src/base/version.ts';
 import type { BackupMade } from '../../../src/health/history.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Pod, Secret } from '../../../src/kube/kinds.ts';
@@ -41,6 +42,27 @@ async function members(): Promise<Stored<Pod>[]> {
 }
 
 const uids = async (): Promise<string[]> => (await members()).map(({ metadata }) => metadata.uid).sort();
+
+if (isOlder(before, '2.7.0')) {
+  test('an upgrade to 2.7 names the mounts that it would end, and replaces nothing', async () => {
+    await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False' });
+    const [there, mounts] = [await uids(), ['sys/auth/staff', 'sys/mounts/accounts']];
+    for (const path of mounts) await bao().write(path, { type: 'ldap' });
+    await bao().change({ image: missingImage('2.7.0') });
+    const stalled = { type: 'Stalled', status: 'True', reason: 'MountsNeedPlugins' } as const;
+    const { message } = await untilCondition(space(), 'bao', stalled);
+    await bao().change({ image: null });
+    await untilCondition(space(), 'bao', { type: 'Upgraded', status: 'True' });
+    for (const path of mounts) expect(await bao().request('DELETE', path)).toMatchObject({ status: 204 });
+    expect(message).toContain('auth/staff/ (ldap), accounts/ (ldap)');
+    expect(await uids()).toEqual(there);
+  });
+} else {
+  test('this version includes no LDAP, which is why an upgrade to it checks the mounts', async () => {
+    for (const path of ['sys/auth/staff', 'sys/mounts/accounts'])
+      await expect(bao().write(path, { type: 'ldap' })).rejects.toThrow('plugin not found');
+  });
+}
 
 test('UPG-1: while the snapshot fails nothing is replaced, and the status names the cause', async () => {
   await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False' });

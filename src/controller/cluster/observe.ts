@@ -21,6 +21,8 @@ import { withRaftState } from './quorum.ts';
 import { hasData, keptKeyProblem, SealKeyFailure } from './seal-key/secret.ts';
 import { checkCertificates } from './served-certificate.ts';
 import { observeSetUp, type SetUp } from './set-up.ts';
+import { findMountsObstacle } from './upgrade/mounts-obstacle.ts';
+import type { Phase } from './upgrade/phases.ts';
 
 /** Where members reach the API server. */
 type KubernetesApi = Parameters<typeof networkObjects>[0]['kubernetes'];
@@ -63,6 +65,8 @@ export interface ObservedRunning {
   readonly missingPods: MissingPods;
   /** Why the disks do not open. It stops nothing, since members have to be replaced once the key is there. */
   readonly keyProblem: string | undefined;
+  /** Why the mounts in OpenBao do not allow the desired version. */
+  readonly mountsObstacle: Phase | undefined;
 }
 
 /** Reads the state of a cluster from Kubernetes and OpenBao. */
@@ -117,6 +121,7 @@ async function observeServers(
     leadership: await observeLeadership(ctx, members),
     missingPods: await checkMissingPods(ctx),
     keyProblem: await keptKeyProblem(ctx),
+    mountsObstacle: setUp.done ? await findMountsObstacle(ctx, members) : undefined,
   };
   return { ...common, isSetUp: setUp.done, members, running };
 }

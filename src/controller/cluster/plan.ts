@@ -65,8 +65,8 @@ function planAllBackups(ctx: ReadContext, observed: ObservedBackups, facts: Back
   return { ...plan, isFirstOwed, retryAt, backupSteps: [...plan.backupSteps, ...starts] };
 }
 
-function planMembers(ctx: ReadContext, { members, isSetUp }: Observed): MembersPlan {
-  const upgrade = planUpgrade(ctx, members, isSetUp);
+function planMembers(ctx: ReadContext, { members, isSetUp, running }: Observed): MembersPlan {
+  const upgrade = planUpgrade(ctx, members, isSetUp, running?.mountsObstacle);
   if (!isSetUp) return { upgrade, secondSet: undefined, scale: undefined };
   return { upgrade, secondSet: planSecondSet(ctx, upgrade), scale: planScale(ctx, members) };
 }

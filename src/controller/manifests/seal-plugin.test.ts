@@ -18,6 +18,7 @@ async function from26(spec: object): Promise<OperatorFixture> {
     const labels = { 'openbao-active': String(ordinal === 0), 'openbao-version': '2.6.2' };
     kube.putMember('bao', `bao-${ordinal}`, { ready: true, labels });
   }
+  kube.openbao.serve(['bao-0', 'bao-1', 'bao-2'], { sealKey: null });
   kube.putCluster('bao', { ...before, ...spec }, { initialized: true });
   await kube.reconcile('bao');
   return kube;

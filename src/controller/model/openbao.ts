@@ -36,6 +36,25 @@ export interface Replication {
   readonly refusal?: Failure | undefined;
 }
 
+/** An auth method or a secrets engine. */
+export interface Mount {
+  /** Such as `auth/ldap/` or `secret/`. */
+  readonly path: string;
+  readonly type: string;
+  /** False if an external plugin runs it. */
+  readonly isBuiltIn: boolean;
+}
+
+/** What the operator sees of the root namespace. */
+export interface Mounts {
+  readonly methods: readonly Mount[];
+  readonly engines: readonly Mount[];
+  /** The namespaces in it, whose mounts the operator may not read. */
+  readonly namespaces: readonly string[];
+  /** Paths that the operator may not read, so that their lists are empty. Earlier releases allowed it only `sys/auth`. */
+  readonly forbidden: readonly string[];
+}
+
 /** The OpenBao of one cluster. Unless noted, methods throw a {@link Failure} such as `no-leader` or `login-refused`. */
 export interface OpenBao {
   /** Logs in at the active member, and out again when `work` is done. */
@@ -51,6 +70,8 @@ export interface OpenBao {
   readReplication(lagging: Lagging): Promise<Replication>;
   /** Those of some members that the leader finds unhealthy, and whose own responses do not refute that. */
   findBehind(send: Send, members: readonly string[]): Promise<string[]>;
+  /** Reads the auth methods, secrets engines and namespaces from the leader. */
+  readMounts(): Promise<Mounts>;
   /** Whether OpenBao was initialized for the operator. Throws if it was, but refuses the login. */
   knowsOperator(): Promise<boolean>;
   /**
@@ -101,7 +122,13 @@ export interface OpenBao {
 /** The part of {@link OpenBao} that changes nothing. */
 export type OpenBaoReader = Pick<
   OpenBao,
-  'readStates' | 'findLagging' | 'readReplication' | 'knowsOperator' | 'knowsSealKey' | 'access'
+  | 'readStates'
+  | 'findLagging'
+  | 'readReplication'
+  | 'readMounts'
+  | 'knowsOperator'
+  | 'knowsSealKey'
+  | 'access'
 >;
 
 /** Identifies the OpenBao of a cluster. */

@@ -11,6 +11,7 @@ import { leaveMarker, type RestoreMarker } from '../../openbao/restore-marker.ts
 import { addressOf } from '../../model/names.ts';
 import {
   type Lagging,
+  type Mounts,
   type OpenBao,
   type OpenBaoTarget,
   type Replication,
@@ -22,6 +23,7 @@ import { readSealKey } from '../model/secrets.ts';
 import { createLogins } from './admin-token.ts';
 import { createEmergencyToken, maintainEmergencyLogin, tokenWantedSince } from './emergency.ts';
 import { ClusterLogins, isLockedOut } from './logins.ts';
+import { readMounts } from './mounts.ts';
 import { adoptingRequests, identityOf, OPERATOR_ROLE, RESTORE_ROLE } from './operator-login.ts';
 import { withPrivilege } from './privileged-sessions.ts';
 import { ROTATION, sendAll } from './privileges.ts';
@@ -83,6 +85,10 @@ export class OpenBaoClient implements OpenBao {
     // Autopilot also finds members unhealthy whose heartbeats are of another version.
     const lagging = await this.findLagging(members);
     return suspects.filter((member) => lagging.has(member));
+  }
+
+  readMounts(): Promise<Mounts> {
+    return this.withSession(readMounts);
   }
 
   async knowsOperator(): Promise<boolean> {

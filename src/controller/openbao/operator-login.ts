@@ -40,7 +40,7 @@ export function loginAudience({ namespace, cluster }: Pick<ClusterNames, 'namesp
   return `openbao.org/${namespace}/${cluster}`;
 }
 
-/** What the operator may do in OpenBao: maintain the Raft cluster, and keep the backups' login working. It reads no secret. */
+/** What the operator may do in OpenBao: maintain the Raft cluster, keep the backups' login working, and list mounts. It reads no secret. */
 const POLICY = `
 path "sys/storage/raft/configuration" { capabilities = ["read"] }
 path "sys/storage/raft/autopilot/state" { capabilities = ["read"] }
@@ -51,6 +51,8 @@ path "sys/step-down" { capabilities = ["update", "sudo"] }
 path "auth/+/config" { capabilities = ["read", "update"] }
 path "auth/+/role/*" { capabilities = ["read"] }
 path "sys/auth" { capabilities = ["read"] }
+path "sys/mounts" { capabilities = ["read"] }
+path "sys/namespaces" { capabilities = ["list"] }
 path "sys/policies/acl/${FIRST_LOGIN_POLICY}" { capabilities = ["read"] }
 path "sys/policies/acl/${EMERGENCY_POLICY}" { capabilities = ["read"] }
 path "auth/token/revoke-self" { capabilities = ["update"] }

@@ -50,10 +50,12 @@ function operatorLogins({ sealKey = 'key', released, source = 'team/bao' }: Orig
   return firstLoginRequests(identity, key, grants);
 }
 
-/** In earlier releases, the operator may read no policy, and its role has only one. */
+/** In earlier releases, the operator may read no policy, engines or namespaces, and its role has only one. */
 function releasedContentOf(request: SelfInitRequest): Fields {
   const rules = request.policy?.policy;
   const content = contentOf(request) as Fields;
   if (request.path === rolePath(OPERATOR_ROLE)) return { ...content, token_policies: [OPERATOR_MOUNT] };
-  return rules === undefined ? content : { policy: rules.replaceAll(/^path "sys\/policies\/.*\n/gm, '') };
+  return rules === undefined
+    ? content
+    : { policy: rules.replaceAll(/^path "sys\/(policies\/|mounts"|namespaces").*\n/gm, '') };
 }

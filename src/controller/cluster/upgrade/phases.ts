@@ -41,6 +41,8 @@ interface Row {
 
 const as = (message: string): string => message;
 
+const SEE_MOUNTS = 'See the manual under "LDAP, Kerberos and RADIUS"';
+
 /** The phases in which an upgrade can wait, in order. When none applies, a rolling upgrade replaces one member after the other. */
 const PHASES = {
   // Either strategy: what the spec asks for is not possible.
@@ -85,6 +87,24 @@ const PHASES = {
   membersMissing: {
     ...{ reason: 'MembersMissing', phase: 'Waiting', does: 'replace', until: 'Kubernetes' },
     description: (ready: string, which: string) => `waiting for all members to be ready (${ready})${which}`,
+  },
+  mountsNeedPlugins: {
+    ...{ reason: 'MountsNeedPlugins', phase: 'Waiting', does: 'replace', until: 'spec' },
+    description: (version: string, mounts: string) =>
+      `spec.version: OpenBao ${version} no longer includes the types of these mounts, which would stop working: ${mounts}. Move each ` +
+      `to its plugin or disable it, or stay with 2.6. ${SEE_MOUNTS}`,
+  },
+  mountsUnreadable: {
+    ...{ reason: 'MountsNotChecked', phase: 'Waiting', does: 'replace', until: 'spec' },
+    description: (version: string, places: string, annotation: string) =>
+      `${mayEndMounts(version)}, and the operator may not read ${places}. Look for such mounts yourself, then annotate the cluster ` +
+      `with ${annotation}. ${SEE_MOUNTS}`,
+  },
+  mountsNotRead: {
+    ...{ reason: 'MountsNotChecked', phase: 'Waiting', does: 'replace', until: 'OpenBao', warns: true },
+    description: (version: string, why: string, annotation: string) =>
+      `${mayEndMounts(version)}, and the operator cannot look for them: ${why}. Retrying. To upgrade without this check, annotate ` +
+      `the cluster with ${annotation}. ${SEE_MOUNTS}`,
   },
   rotation: {
     ...{ reason: 'SealKeyRotating', phase: 'Waiting', does: 'replace', until: 'Kubernetes' },
@@ -144,6 +164,10 @@ const PHASES = {
   },
   rolledBack: { reason: 'RolledBack', phase: 'RolledBack', does: 'replace', until: 'spec', description: as },
 } as const satisfies Readonly<Record<string, Row>>;
+
+function mayEndMounts(version: string): string {
+  return `spec.version: mounts of LDAP, Kerberos and RADIUS need plugins in OpenBao ${version}`;
+}
 
 function making(): string {
   return 'making and verifying the pre-upgrade backup. Members are replaced after that';

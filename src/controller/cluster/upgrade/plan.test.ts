@@ -25,6 +25,7 @@ const judge = (more: Partial<Situation> = {}) =>
     snapshot: undefined,
     hasSnapshot: false,
     backup: undefined,
+    mounts: undefined,
     ...more,
   });
 

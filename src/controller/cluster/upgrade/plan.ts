@@ -43,15 +43,21 @@ export interface UpgradePlan {
 /**
  * Decides which image the members get now. It depends only on what runs, so a restarted operator continues an upgrade.
  * @param isSetUp false while there is no data to protect
+ * @param mounts why the mounts in OpenBao do not allow the desired image
  * @throws {Failure} `config` if no image would work
  */
-export function planUpgrade(ctx: ReadContext, members: readonly Member[], isSetUp: boolean): UpgradePlan {
+export function planUpgrade(
+  ctx: ReadContext,
+  members: readonly Member[],
+  isSetUp: boolean,
+  mounts?: Phase,
+): UpgradePlan {
   const { operator, spec } = ctx;
   const wanted = wantedImage(spec, operator.settings);
   const given = (isSetUp ? imageNow(ctx, wanted) : undefined) ?? wanted;
   const runs = runsOf(ctx, 'backup');
   const backup = readingJob(ctx);
-  const input = { wanted, given, members, runs, backup };
+  const input = { wanted, given, members, runs, backup, mounts };
   const isBlueGreen = needsNewSet(ctx, input);
   const obstacle = firstObstacle(ctx, input, isBlueGreen);
   const found = { wanted, obstacle, backup, runs, bringsNewSet: isBlueGreen && obstacle === undefined };
@@ -83,7 +89,7 @@ function imageNow({ operator, names, sets }: ReadContext, wanted: string): strin
   );
 }
 
-type PlanInput = Pick<Situation, 'wanted' | 'given' | 'members' | 'backup'> & {
+type PlanInput = Pick<Situation, 'wanted' | 'given' | 'members' | 'backup' | 'mounts'> & {
   readonly runs: readonly Run[];
 };
 
@@ -200,6 +206,8 @@ export interface Situation {
   readonly hasSnapshot: boolean;
   /** A backup that is being made now, by the name of its Job. */
   readonly backup: string | undefined;
+  /** Why the mounts in OpenBao do not allow the desired image. */
+  readonly mounts: Phase | undefined;
 }
 
 /** Why new pods cannot get the desired image yet. */
@@ -211,8 +219,8 @@ export function obstacleTo(situation: Situation): Phase | undefined {
   const refused = downgrade(situation);
   if (refused !== undefined) return refused;
   return leader === undefined
-    ? leaderless(situation)
-    : (unwell(situation) ?? withoutSnapshot(situation.snapshot, situation.backup));
+    ? (leaderless(situation) ?? situation.mounts)
+    : (unwell(situation) ?? situation.mounts ?? withoutSnapshot(situation.snapshot, situation.backup));
 }
 
 /** What shows from which version to which an upgrade leads. */

@@ -1,9 +1,10 @@
 import { posix } from 'node:path';
 import type { ClusterSpec } from '../../../api/cluster/spec.ts';
-import { isOlder, minorOf } from '../../../base/version.ts';
+import { isOlder } from '../../../base/version.ts';
 import { MOVED_OUT, sealPluginOf, WITHOUT_SEALS, type Plugin } from '../../../model/seal-plugin.ts';
 import { versionOf } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
+import { hasOtherVersion, isKnownVersion } from './known-version.ts';
 
 /**
  * Why members of an image could not start with the seal that the spec asks for, and the fix; undefined where they can, or
@@ -23,9 +24,7 @@ function whyPluginMissing(
   { unseal: { type }, configuration }: ClusterSpec,
   version = '',
 ): string | undefined {
-  // The tags of another major version may count something else.
-  const isKnown = minorOf(version)?.startsWith('2.') === true;
-  const bringsIt = !MOVED_OUT.has(type) || !isKnown || isOlder(version, WITHOUT_SEALS);
+  const bringsIt = !MOVED_OUT.has(type) || !isKnownVersion(version) || isOlder(version, WITHOUT_SEALS);
   if (bringsIt || declaresPlugin(configuration?.plugin, type)) return undefined;
   return (
     `spec.unseal.plugin is missing: OpenBao ${version} does not include the seal ${type}, and members could not unseal. Set the ` +
@@ -42,12 +41,6 @@ function whyNotFound({ configuration }: ClusterSpec, { file }: Plugin): string |
     'spec.unseal.plugin.file is not in the folder of spec.configuration.plugin_directory, where OpenBao looks for all plugins: ' +
     'put them into one folder'
   );
-}
-
-/** Whether the tags of an image differ from the version that its OpenBao reports. */
-function hasOtherVersion({ image, version }: Member): boolean {
-  const [tagged, actual] = [minorOf(versionOf(image)), minorOf(version)];
-  return tagged !== undefined && actual !== undefined && tagged !== actual;
 }
 
 /** Whether the settings of the user declare a plugin for a seal. OpenBao takes several forms of that. */

@@ -1,0 +1,75 @@
+import { asFailure } from '../../../base/failure.ts';
+import { isOlder } from '../../../base/version.ts';
+import { versionOf } from '../../../model/image-version.ts';
+import type { Member } from '../../../model/members.ts';
+import { imageIn } from '../../../model/server-pod.ts';
+import type { ReadContext } from '../../model/context.ts';
+import type { Mount, Mounts } from '../../model/openbao.ts';
+import { wantedImage } from '../../model/settings.ts';
+import { hasOtherVersion, isKnownVersion } from './known-version.ts';
+import { phase, type Phase } from './phases.ts';
+
+/**
+ * Annotation of an OpenBaoCluster. With `unreadable`, an upgrade does not wait for mounts that the operator may not read; with `all`, for
+ * none.
+ */
+export const SKIP_MOUNT_CHECK = 'openbao.org/skip-mount-check';
+
+/** The first version without these types. It starts without such a mount, and only logs that. */
+const WITHOUT_MOUNTS = '2.7.0';
+const MOVED_METHODS: ReadonlySet<string> = new Set(['kerberos', 'ldap', 'radius']);
+const MOVED_ENGINES: ReadonlySet<string> = new Set(['ldap', 'openldap']);
+
+/** The most names in a message. */
+const MAX_NAMES = 10;
+
+/** Why an upgrade may not begin: it would end logins or engines, or that is not known. Only an upgrade that could do so asks OpenBao. */
+export async function findMountsObstacle(
+  ctx: ReadContext,
+  members: readonly Member[],
+): Promise<Phase | undefined> {
+  const skipped = ctx.cluster.metadata.annotations?.[SKIP_MOUNT_CHECK];
+  const version = versionOf(wantedImage(ctx.spec, ctx.operator.settings));
+  if (skipped === 'all' || !lacksMounts(version) || !stillHasMounts(ctx, members)) return undefined;
+  try {
+    const mounts = await ctx.openbao.readMounts();
+    return (
+      needPlugins(mounts, version) ?? (skipped === 'unreadable' ? undefined : unreadable(mounts, version))
+    );
+  } catch (error) {
+    ctx.signal.throwIfAborted();
+    return phase('mountsNotRead', version, asFailure(error).message, `${SKIP_MOUNT_CHECK}=all`);
+  }
+}
+
+function lacksMounts(version: string | undefined): version is string {
+  return isKnownVersion(version) && !isOlder(version, WITHOUT_MOUNTS);
+}
+
+/** False once a set of members has a version without them: an upgrade that has begun must be able to end. */
+function stillHasMounts({ cluster, sets }: ReadContext, members: readonly Member[]): boolean {
+  const given = [sets.active, sets.other].map((set) => versionOf(imageIn(set) ?? ''));
+  const running = members.find(({ active }) => active)?.version ?? cluster.status?.version;
+  return (
+    sets.active !== undefined && !members.some(hasOtherVersion) && ![...given, running].some(lacksMounts)
+  );
+}
+
+function needPlugins({ methods, engines }: Mounts, version: string): Phase | undefined {
+  const among = (mounts: readonly Mount[], types: ReadonlySet<string>): Mount[] =>
+    mounts.filter(({ type, isBuiltIn }) => isBuiltIn && types.has(type));
+  const ending = [...among(methods, MOVED_METHODS), ...among(engines, MOVED_ENGINES)];
+  const names = ending.map(({ path, type }) => `${path} (${type})`);
+  return names.length === 0 ? undefined : phase('mountsNeedPlugins', version, listOf(names));
+}
+
+function unreadable({ forbidden, namespaces }: Mounts, version: string): Phase | undefined {
+  const names = [...forbidden, ...namespaces.map((name) => `the namespace ${name}`)];
+  if (names.length === 0) return undefined;
+  return phase('mountsUnreadable', version, listOf(names), `${SKIP_MOUNT_CHECK}=unreadable`);
+}
+
+function listOf(names: readonly string[]): string {
+  const more = names.length - MAX_NAMES;
+  return names.slice(0, MAX_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
+}
