@@ -23,6 +23,7 @@ import { pushImages } from './release/images.ts';
 import { billOfMaterials } from './release/materials.ts';
 import { nodePackage } from './release/node.ts';
 import { packPrograms } from './release/package.ts';
+import { JOURNAL_FILE } from './release/resume.ts';
 import { signFile, signPushed } from './release/sign.ts';
 import { requireNoneHidden, watchTree } from './release/watch-tree.ts';
 import { run } from './run.ts';
@@ -74,9 +75,9 @@ export async function publish(folder: string, registry: string, checkout: Checko
       `REGISTRY is ${registry || 'empty'}, and has to be a host with a path, such as ghcr.io/example.`,
     );
   }
-  const candidate = await requireVerdict(folder, checkout);
+  const candidate = await requireVerdict(folder, checkout, registry);
   await requireNewRelease(registry);
-  const images = await pushImages(candidate, registry);
+  const images = await pushImages(candidate, registry).catch(notPublished);
   // The candidate stays intact until all is pushed, so that a failed push can be repeated without new tests.
   await using staged = await mkdtempDisposable(join(tmpdir(), 'release-'));
   for (const file of [...Object.keys(candidate.files), VERDICT_FILE]) {
@@ -89,9 +90,17 @@ export async function publish(folder: string, registry: string, checkout: Checko
   });
   await writeCandidate(staged.path, { ...candidate, publishedTo: registry });
   await writeSums(staged.path);
-  const pushed = await pushChart(chart, registry);
+  const pushed = await pushChart(chart, registry).catch(notPublished);
   await cp(staged.path, folder, { recursive: true });
+  await rm(join(folder, JOURNAL_FILE), { force: true });
   return [...Object.values(images), pushed];
+}
+
+function notPublished(cause: unknown): never {
+  throw new Error(
+    'The release is not published: its images or its chart could not be pushed. Run the same command again when the cause below is fixed; the verdict stays valid.',
+    { cause },
+  );
 }
 
 /** The chart is pushed last, so if it exists, the release is complete and may already be installed. */
@@ -138,8 +147,8 @@ async function sign(folder: string, pushed: readonly string[]): Promise<void> {
 
 /** Builds a candidate that matches its commit. */
 async function buildFromCommit(folder: string, checkout: Checkout): Promise<void> {
-  const requireUnchanged = checkout.clean ? await watchTree() : undefined;
-  const hasPassed = await requireVerdict(folder, { ...checkout, clean: true }).then(
+  const tree = checkout.clean ? await watchTree() : undefined;
+  const hasPassed = await requireVerdict(folder, { ...checkout, clean: true }, 'localhost').then(
     () => true,
     (error: unknown) => {
       // An engine that is down is no reason to replace a candidate.
@@ -156,7 +165,7 @@ async function buildFromCommit(folder: string, checkout: Checkout): Promise<void
   await run(process.execPath, [join(import.meta.dirname, 'docs.ts'), '--check']);
   await buildCandidate(folder, checkout);
   try {
-    await requireUnchanged?.();
+    await tree?.requireUnchanged();
   } catch (error) {
     await rm(folder, { recursive: true });
     throw error;

@@ -2,7 +2,8 @@
  * Runs tiers of tests and counts over all of them: `node scripts/run-tests.ts unit integration`.
  *
  * It runs all their files, unless `--long`, `--files` or `--shard` limit them as the Makefile's LONG, FILES and SHARD do. `--summary`
- * runs nothing, and reports the last run of the tiers from test-results/. The last line is `N passed, N failed`.
+ * runs nothing, and reports the last run of the tiers from test-results/. `--journal FILE` resumes the runs recorded there.
+ * The last line is `N passed, N failed`.
  *
  * Results are also added to the file named by TEST_RESULTS, and counted with what is there already; without tiers that
  * is all that happens.
@@ -25,7 +26,12 @@ import { filesOf, requireShard, runTier, type TierRun } from './testing/tier.ts'
 
 const SHARED_RESULTS = process.env.TEST_RESULTS || undefined;
 
-async function runTiers(tiers: readonly string[], selection: Selection, shard: string): Promise<TierRun[]> {
+async function runTiers(
+  tiers: readonly string[],
+  selection: Selection,
+  shard: string,
+  journal: string | undefined,
+): Promise<TierRun[]> {
   const found = await Promise.all(tiers.map(async (tier) => ({ tier, all: await filesOf(tier) })));
   const selected = selectFiles(
     found.flatMap(({ all }) => all),
@@ -42,7 +48,11 @@ async function runTiers(tiers: readonly string[], selection: Selection, shard: s
     process.stderr.write(`${tier}: ${files.length} of ${all.length} files\n`);
     // The coverage of some files would be taken for that of the tier.
     const isMeasured = tier === 'unit' && files.length === all.length;
-    const run = await runTier(tier, { files, ...(isMeasured && { coverageFolder: coverageFolderOf(tier) }) });
+    const run = await runTier(tier, {
+      files,
+      journal,
+      ...(isMeasured && { coverageFolder: coverageFolderOf(tier) }),
+    });
     await saveTier(run);
     if (SHARED_RESULTS !== undefined) await appendFile(SHARED_RESULTS, formatResults(run.results));
     runs.push(run);
@@ -63,6 +73,7 @@ await script(async () => {
       long: { type: 'string', default: 'all' },
       files: { type: 'string', default: '' },
       shard: { type: 'string', default: '' },
+      journal: { type: 'string' },
       summary: { type: 'boolean', default: false },
     },
   });
@@ -75,7 +86,7 @@ await script(async () => {
   const earlier = values.summary ? [] : await readSharedResults();
   const runs = await (values.summary
     ? Promise.all(tiers.map(loadTier))
-    : runTiers(tiers, selection, values.shard));
+    : runTiers(tiers, selection, values.shard, values.journal));
   const all = [...earlier, ...runs.flatMap(({ results }) => results)];
   const coverage = tiers.includes('unit') ? await loadCoverage('unit') : undefined;
   const summary = `${[...summarize(runs, coverage), countOf(all)].join('\n')}\n`;

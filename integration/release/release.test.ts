@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFile, cp, mkdir, readdir, readFile, rm, symlink } from 'node:fs/promises';
+import http from 'node:http';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import packageJson from '../../package.json' with { type: 'json' };
 import { IMAGES, NATIVE_ARCHITECTURE } from '../../emulators/images.ts';
-import { CURRENT_OPENBAO } from '../../emulators/openbao.ts';
 import { appImages } from '../../scripts/app-images.ts';
 import type { Verdict } from '../../scripts/conformance/judge.ts';
 import { readPromises } from '../../scripts/conformance/promises.ts';
@@ -22,12 +22,14 @@ import {
   writeCandidate,
 } from '../../scripts/release/candidate.ts';
 import type { Checkout } from '../../scripts/release/checkout.ts';
-import { VERDICT_FILE, type Tested } from '../../scripts/release/gate.ts';
+import { requireVerdict, VERDICT_FILE, type Tested } from '../../scripts/release/gate.ts';
 import { KREW_FILE } from '../../scripts/release/krew.ts';
 import { run } from '../../scripts/run.ts';
+import { addTry, readTries } from '../../scripts/testing/journal.ts';
 import { ensureTool } from '../../scripts/tools.ts';
 import { ExecutorHarness } from '../executor/harness.ts';
 import { Folder } from '../servers/folder.ts';
+import { LocalServer } from '../servers/local-server.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 
@@ -61,12 +63,19 @@ async function startRegistry(folder: string, resources: AsyncDisposableStack): P
   });
 }
 
-const beginRun = (folder: string, checkout: () => Checkout = () => CHECKOUT) =>
+const STAND_IN = {
+  wanted: 'openbao/openbao:9.0.0',
+  ran: 'openbao/openbao:1.2.3',
+  isPulled: false,
+  id: 'sha256:1',
+};
+
+const beginRun = (folder: string, checkout: () => Checkout = () => CHECKOUT, openbao = STAND_IN) =>
   CandidateRun.begin(
     join(folder, chartFile(version)),
     version,
     () => Promise.resolve(checkout()),
-    CURRENT_OPENBAO.openbao,
+    () => Promise.resolve([openbao]),
   );
 
 /** Writes a verdict as `make conformance` does, with the same result for each promise. */
@@ -128,13 +137,75 @@ test.each(['openbao-operator', 'backup-executor'])(
 
 test('a run that could not give a verdict is refused before it starts, and the last verdict stays', async () => {
   await using copy = await copyCandidate();
-  const begin = (chart: string, openbao: string) =>
-    CandidateRun.begin(join(copy.address, chart), version, () => Promise.resolve(CHECKOUT), openbao);
-  await expect(begin(chartFile(version), 'localhost/other:1.2.3')).rejects.toThrow(
-    'would run localhost/other:1.2.3',
+  await expect(beginRun(copy.address, () => ({ ...CHECKOUT, commit: '1'.repeat(40) }))).rejects.toThrow(
+    'built from commit 0000000, and HEAD is 1111111',
   );
-  await expect(begin('typo/chart.tgz', CURRENT_OPENBAO.openbao)).rejects.toThrow('does not exist');
+  await expect(beginRun(join(copy.address, 'typo'))).rejects.toThrow('does not exist');
   expect(await readdir(copy.address)).toContain(VERDICT_FILE);
+});
+
+test('results are kept only while the candidate, OpenBao and the working tree stay the same', async () => {
+  await using copy = await copyCandidate();
+  const passed = { file: 'a.test.ts', seconds: 1, results: [], isRetry: false };
+  const start = async (tree: string, openbao = STAND_IN) => {
+    const { journal = '', changed } =
+      (await (await beginRun(copy.address, undefined, openbao))?.start(tree)) ?? {};
+    const kept = (await readTries(journal)).length;
+    addTry(journal, passed);
+    return { kept, changed };
+  };
+  expect(await start('one')).toEqual({ kept: 0, changed: [] });
+  expect(await start('one')).toEqual({ kept: 1, changed: [] });
+  expect(await start('two')).toEqual({ kept: 0, changed: ['the working tree'] });
+
+  // As a second build of the same commit.
+  await appendFile(join(copy.address, 'crds.yaml'), ' ');
+  const candidate = await readCandidate(copy.address);
+  const files = await fileDigests(copy.address, Object.keys(candidate?.files ?? {}));
+  if (candidate !== undefined) await writeCandidate(copy.address, { ...candidate, files });
+  expect(await start('two')).toEqual({ kept: 0, changed: ['the candidate'] });
+  expect(await start('two', { ...STAND_IN, id: 'sha256:2' })).toEqual({
+    kept: 0,
+    changed: ['the images of OpenBao'],
+  });
+});
+
+test('a verdict with a stand-in for OpenBao is refused for a registry on another machine', async () => {
+  await using copy = await copyCandidate();
+  await expect(requireVerdict(copy.address, CHECKOUT, 'registry.invalid/example')).rejects.toThrow(
+    'localhost only: the tests ran openbao/openbao:1.2.3',
+  );
+});
+
+test('a registry that refuses one image gets no chart, and the same command finishes the release', async () => {
+  const { host } = published();
+  await using copy = await copyCandidate();
+  let isRefusing = true;
+  await using front = await LocalServer.start((request, response) => {
+    const { method, url = '', headers } = request;
+    if (isRefusing && method === 'PUT' && url.includes('/backup-executor/manifests/')) {
+      response
+        .writeHead(403)
+        .end(JSON.stringify({ errors: [{ code: 'DENIED', message: 'quota exceeded' }] }));
+      return;
+    }
+    const forwarded = http.request(`http://${host}${url}`, { method, headers }, (answer) => {
+      answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers));
+    });
+    request.pipe(forwarded);
+  });
+  const registry = `${new URL(front.address).host}/halfway`;
+  const before = await fileDigests(copy.address, await readdir(copy.address));
+  await expect(publish(copy.address, registry, CHECKOUT)).rejects.toThrow(
+    /^The release is not published: .*Run the same command again/,
+  );
+  expect(await crane('catalog', host)).not.toContain('halfway/charts');
+  expect(await crane('ls', `${registry}/openbao-operator`)).toBe(`v${version}-${NATIVE_ARCHITECTURE}`);
+  expect(await fileDigests(copy.address, await readdir(copy.address))).toEqual(before);
+
+  isRefusing = false;
+  expect(await publish(copy.address, registry, CHECKOUT)).toHaveLength(3);
+  expect(await crane('ls', `${registry}/charts/openbao-operator`)).toBe(version);
 });
 
 test('the chart installs these images, by digest', async () => {
@@ -306,7 +377,7 @@ test('the published chart differs from the tested one only in its images', async
 
 test.each<[string, (folder: string) => Promise<unknown>]>([
   ['holds no candidate', (folder) => rm(join(folder, CANDIDATE_FILE))],
-  ['has no conformance verdict', async (folder) => (await beginRun(folder))?.discardVerdict()],
+  ['has no conformance verdict', async (folder) => (await beginRun(folder))?.start('tree')],
   ['(flaky)', (folder) => giveVerdict(folder, 'flaky')],
   ['is for commit 1111111', (folder) => giveVerdict(folder, 'kept', { commit: '1'.repeat(40) })],
   [`was built: ${chartFile(version)}`, (folder) => appendFile(join(folder, chartFile(version)), ' ')],
@@ -339,7 +410,7 @@ test('a tree that changes while the tests run gets no verdict', async () => {
   await using copy = await copyCandidate();
   let clean = true;
   const conformance = await beginRun(copy.address, () => ({ ...CHECKOUT, clean }));
-  await conformance?.discardVerdict();
+  await conformance?.start('tree');
   clean = false;
   await expect(conformance?.end('{}')).rejects.toThrow('uncommitted changes');
   expect(await readdir(copy.address)).not.toContain(VERDICT_FILE);

@@ -1,3 +1,4 @@
+import type { SecondTry } from '../testing/journal.ts';
 import type { Row, Verdict } from './judge.ts';
 import { junitDocument } from './junit.ts';
 import { nameOf, type TestResult } from './results.ts';
@@ -24,6 +25,12 @@ export function summaryOf(rows: readonly Row[]): string {
     (verdict) => `${rows.filter((row) => row.verdict === verdict).length} ${verdict}`,
   );
   return `${rows.length} promises: ${counts.join(', ')}`;
+}
+
+/** The line for a file that has passed, but not at once. */
+export function describeSecondTry({ file, failed, firstFailure }: SecondTry): string {
+  const first = firstFailure === undefined ? '' : `, first in: ${nameOf(firstFailure)}`;
+  return `passed only at a second try: ${file} (failed ${failed === 1 ? 'once' : `${failed} times`}${first})`;
 }
 
 /**

@@ -29,6 +29,11 @@ export function registryOf(name: string): string {
   return isHost && host !== 'docker.io' ? host : DOCKER_HUB;
 }
 
+/** Whether a registry, with or without port and path, is on this machine. */
+export function isLocalRegistry(registry: string): boolean {
+  return /^(localhost|127(\.\d+){3})(:\d+)?(\/|$)/.test(registry);
+}
+
 /** An image's name with its registry, as nodes of Kubernetes list it. */
 export function fullName(name: string): string {
   return registryOf(name) !== DOCKER_HUB || name.startsWith('docker.io/') ? name : `docker.io/${name}`;

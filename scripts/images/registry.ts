@@ -1,5 +1,5 @@
 import { ProgramFailure, run } from '../run.ts';
-import { DOCKER_HUB, registryOf } from './plan.ts';
+import { DOCKER_HUB, isLocalRegistry, registryOf } from './plan.ts';
 
 /** Milliseconds that a registry may take to respond: a slower one would be no help. */
 const TIMEOUT = 5_000;
@@ -12,8 +12,7 @@ interface Routes {
 
 /** Whether the engine can be expected to reach a registry: directly, through a mirror, or through its proxy. */
 export async function isReachable(registry: string): Promise<boolean> {
-  const isLocal = /^(localhost|127\.[\d.]+)(:|$)/.test(registry);
-  if (isLocal) return responds(`http://${registry}`);
+  if (isLocalRegistry(registry)) return responds(`http://${registry}`);
   const { HttpsProxy, RegistryConfig } = await engineRoutes();
   // Only the engine can try its proxy, and a failed pull reports the cause.
   if (HttpsProxy) return true;

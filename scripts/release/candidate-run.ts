@@ -1,36 +1,40 @@
+import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { IMAGES } from '../../emulators/images.ts';
-import { chartFile, observe, readCandidate, type Candidate } from './candidate.ts';
+import { chartFile, observe, readCandidate, type Candidate, type Observed } from './candidate.ts';
 import { readCheckout, type Checkout } from './checkout.ts';
-import {
-  candidateProblem,
-  conformanceCommand,
-  otherOpenBao,
-  testedOf,
-  VERDICT_FILE,
-  type Tested,
-} from './gate.ts';
+import { candidateProblem, conformanceCommand, testedOf, VERDICT_FILE, type Tested } from './gate.ts';
+import { openJournal, type OpenJournal, type Subject } from './resume.ts';
+import { readTestedOpenBao, standInsOf, type TestedOpenBao } from './stand-ins.ts';
 
 /** A run of the conformance tests on a candidate, which has to stay the same from its start to its end. */
 export class CandidateRun {
   readonly version: string;
   readonly tested: Tested;
   readonly #folder: string;
+  readonly #subject: Subject;
   readonly #verify: () => Promise<unknown>;
 
-  private constructor(folder: string, version: string, tested: Tested, verify: () => Promise<unknown>) {
+  private constructor(
+    folder: string,
+    {
+      version,
+      tested,
+      subject,
+    }: { readonly version: string; readonly tested: Tested; readonly subject: Subject },
+    verify: () => Promise<unknown>,
+  ) {
     this.#folder = folder;
     this.version = version;
     this.tested = tested;
+    this.#subject = subject;
     this.#verify = verify;
   }
 
   /**
    * Checks the candidate that a chart belongs to.
    * @param version that the user asked for; may be empty
-   * @param openbao the image that the tests will run
    * @returns undefined for a chart of no candidate, or of one that is published
    * @throws if the candidate could not be published whatever the tests find: they take long
    */
@@ -38,7 +42,7 @@ export class CandidateRun {
     chart: string,
     version: string,
     checkout: () => Promise<Checkout> = readCheckout,
-    openbao: string = IMAGES.openbao,
+    readOpenBao: () => Promise<readonly TestedOpenBao[]> = readTestedOpenBao,
   ): Promise<CandidateRun | undefined> {
     if (/^[^:]+\.tgz$/.test(chart) && !existsSync(chart))
       throw new Error(`CHART is ${chart}, which does not exist.`);
@@ -49,16 +53,21 @@ export class CandidateRun {
       const command = conformanceCommand(folder, candidate.version);
       throw new Error(`The candidate in ${folder}/ has version ${candidate.version}. Run \`${command}\`.`);
     }
-    const verify = async (): Promise<Tested> => requireIntact(folder, candidate, await checkout());
-    const tested = await verify();
-    if (openbao !== tested.openbao)
-      throw new Error(`The candidate gets no verdict: tests would run ${otherOpenBao(openbao)}.`);
-    return new CandidateRun(folder, candidate.version, tested, verify);
+    const verify = async (): Promise<Observed> => requireIntact(folder, candidate, await checkout());
+    const now = await verify();
+    const openbao = await readOpenBao();
+    const subject = { 'the candidate': digestOf(now), 'the images of OpenBao': digestOf(openbao) };
+    const tested = testedOf(candidate, now, standInsOf(openbao));
+    return new CandidateRun(folder, { version: candidate.version, tested, subject }, verify);
   }
 
-  /** Removes the last verdict. Call it when the tests start, so that a refusal before them costs no verdict. */
-  async discardVerdict(): Promise<void> {
+  /**
+   * Removes the last verdict, and opens the journal. Call it when the tests start, so that a refusal before them costs nothing.
+   * @param tree the stamp of the working tree: an interrupted run could not check that it stayed as it was
+   */
+  async start(tree: string): Promise<OpenJournal> {
     await rm(join(this.#folder, VERDICT_FILE), { force: true });
+    return openJournal(this.#folder, { ...this.#subject, 'the working tree': tree });
   }
 
   /**
@@ -71,9 +80,11 @@ export class CandidateRun {
   }
 }
 
-async function requireIntact(folder: string, candidate: Candidate, checkout: Checkout): Promise<Tested> {
+const digestOf = (value: object): string => hash('sha256', JSON.stringify(value));
+
+async function requireIntact(folder: string, candidate: Candidate, checkout: Checkout): Promise<Observed> {
   const now = await observe(folder, candidate, checkout);
   const problem = candidateProblem(candidate, now, conformanceCommand(folder, candidate.version));
   if (problem !== undefined) throw new Error(`The candidate gets no verdict: ${problem}`);
-  return testedOf(candidate, now);
+  return now;
 }

@@ -3,10 +3,12 @@ import type { Candidate, Observed } from './candidate.ts';
 import {
   candidateProblem,
   conformanceCommand,
+  registryProblem,
   testedOf,
   verdictProblem,
   type ReleaseVerdict,
 } from './gate.ts';
+import { standInsOf } from './stand-ins.ts';
 
 const COMMAND = 'make conformance CHART=release/openbao-operator-1.2.3.tgz VERSION=1.2.3';
 const imageIds = { 'openbao-operator': 'sha256:1', 'backup-executor': 'sha256:2' };
@@ -50,8 +52,6 @@ test.each<[string, Partial<ReleaseVerdict>]>([
   ['was made with --results', { full: false }],
   ['is for commit bbbbbbb, and HEAD is aaaaaaa', { commit: 'b'.repeat(40) }],
   ['was made in a tree with uncommitted changes', { clean: false }],
-  ['is for openbao/openbao:2.4.0', { openbao: 'openbao/openbao:2.4.0' }],
-  ['is for localhost/', { openbao: `localhost/${wanted.openbao}` }],
   ['tests have failed: a.test.ts: without a promise.', { failures: ['a.test.ts: without a promise'] }],
   ['is for another chart', { chartDigest: 'sha256:5' }],
   ['another image of backup-executor.', { imageIds: { ...imageIds, 'backup-executor': 'sha256:5' } }],
@@ -65,4 +65,25 @@ test.each<[string, Partial<ReleaseVerdict>]>([
   const problem = problemOf({ ...verdict, ...change });
   expect(problem).toContain(cause);
   expect(problem).toContain(COMMAND);
+});
+
+const published = { wanted: 'openbao/openbao:9.0.0', ran: 'openbao/openbao:9.0.0', isPulled: true };
+
+test('a verdict with the published OpenBao is good for any registry', () => {
+  expect(registryProblem(standInsOf([published]), 'ghcr.io/example', COMMAND)).toBeUndefined();
+});
+
+test.each([
+  ['openbao/openbao:2.4.0', { ran: 'openbao/openbao:2.4.0' }],
+  ['localhost/openbao/openbao:9.0.0', { ran: 'localhost/openbao/openbao:9.0.0' }],
+  ['openbao/openbao:9.0.0 (not pulled from a registry)', { isPulled: false }],
+])('a verdict with %s is good for a local registry only', (named, change) => {
+  const standIns = standInsOf([published, { ...published, ...change }]);
+  for (const registry of ['localhost:5000/example', '127.0.0.1:5000', 'localhost'])
+    expect(registryProblem(standIns, registry, COMMAND)).toBeUndefined();
+  for (const registry of ['ghcr.io/localhost', 'localhost.example.com/a', '127.0.0.1.example.com:5000']) {
+    const problem = registryProblem(standIns, registry, COMMAND);
+    expect(problem).toContain(`ran ${named} in place of the published openbao/openbao:9.0.0. `);
+    expect(problem).toContain(COMMAND);
+  }
 });

@@ -1,7 +1,7 @@
 import { join, relative } from 'node:path';
 import * as z from 'zod';
-import { CURRENT_OPENBAO } from '../../emulators/openbao.ts';
 import { readPromises } from '../conformance/promises.ts';
+import { isLocalRegistry } from '../images/plan.ts';
 import {
   chartFile,
   observe,
@@ -12,6 +12,7 @@ import {
   type Observed,
 } from './candidate.ts';
 import type { Checkout } from './checkout.ts';
+import { describeStandIns, standInSchema, type StandIn } from './stand-ins.ts';
 
 /** The verdict is stored with its candidate: the next bundle clears `dist/`. */
 export const VERDICT_FILE = 'verdict.json';
@@ -23,9 +24,9 @@ const verdictSchema = z.object({
   clean: z.boolean(),
   chartDigest: z.string().optional(),
   imageIds: z.record(z.string(), z.string().optional()).optional(),
-  /** The image of OpenBao that the tests ran. */
-  openbao: z.string(),
-  /** Every test that failed at any try, whether or not it shows a promise. */
+  /** With any, the verdict is good for a local registry only. */
+  standIns: z.array(standInSchema),
+  /** Every test that failed at any try of the last run, whether or not it shows a promise. */
   failures: z.array(z.string()),
   promises: z.array(z.object({ id: z.string(), verdict: z.string() })),
 });
@@ -37,9 +38,13 @@ export type ReleaseVerdict = Readonly<z.output<typeof verdictSchema>>;
 export type Tested = Omit<ReleaseVerdict, 'promises'>;
 
 /** What a verdict has to record about a full run on a candidate. */
-export function testedOf({ version }: Candidate, { commit, clean, files, imageIds }: Observed): Tested {
+export function testedOf(
+  { version }: Candidate,
+  { commit, clean, files, imageIds }: Observed,
+  standIns: StandIn[] = [],
+): Tested {
   const chartDigest = files[chartFile(version)];
-  return { full: true, commit, clean, chartDigest, imageIds, openbao: CURRENT_OPENBAO.openbao, failures: [] };
+  return { full: true, commit, clean, chartDigest, imageIds, standIns, failures: [] };
 }
 
 /** The command that gives the candidate in a folder its verdict. */
@@ -48,10 +53,14 @@ export function conformanceCommand(folder: string, version: string): string {
 }
 
 /**
- * The candidate in a folder, if it may be published. Nothing is changed, and no registry is contacted.
+ * The candidate in a folder, if it may be published in a registry. Nothing is changed, and no registry is contacted.
  * @throws with the cause and the command that fixes it
  */
-export async function requireVerdict(folder: string, checkout: Checkout): Promise<Candidate> {
+export async function requireVerdict(
+  folder: string,
+  checkout: Checkout,
+  registry: string,
+): Promise<Candidate> {
   const refusal = (cause: string): Error => new Error(`Nothing was published: ${cause}`);
   const candidate = await readCandidate(folder);
   if (candidate === undefined) {
@@ -64,7 +73,8 @@ export async function requireVerdict(folder: string, checkout: Checkout): Promis
   const command = conformanceCommand(folder, candidate.version);
   const cause =
     candidateProblem(candidate, now, command) ??
-    verdictProblem(verdict, testedOf(candidate, now), Object.keys(readPromises()), command);
+    verdictProblem(verdict, testedOf(candidate, now), Object.keys(readPromises()), command) ??
+    registryProblem(verdict?.standIns ?? [], registry, command);
   if (cause !== undefined) throw refusal(cause);
   return candidate;
 }
@@ -113,16 +123,27 @@ export function verdictProblem(
     const found = verdict.promises.find((row) => row.id === id)?.verdict ?? 'not in the verdict';
     return found === 'kept' ? [] : [`${id} (${found})`];
   });
-  const fix = `Fix these, then run \`make release\` and \`${command}\`.`;
+  const fix = `Run \`${command}\` to try their files again. After a fix, run \`make release\` first.`;
   if (gaps.length > 0) return `not every promise is kept: ${gaps.join(', ')}. ${fix}`;
   return verdict.failures.length > 0
     ? `tests have failed: ${verdict.failures.join('; ')}. ${fix}`
     : undefined;
 }
 
-/** Names an image of OpenBao that is not the chart's default, with the fix. */
-export function otherOpenBao(image: string): string {
-  return `${image}, and the chart's default is ${CURRENT_OPENBAO.openbao}. Pull or load that image, and unset OPENBAO_IMAGE`;
+/**
+ * Why a verdict with these stand-ins is not good for a registry, with the fix; undefined if it is.
+ * @param command that makes a new one
+ */
+export function registryProblem(
+  standIns: readonly StandIn[],
+  registry: string,
+  command: string,
+): string | undefined {
+  if (standIns.length === 0 || isLocalRegistry(registry)) return undefined;
+  return (
+    `the verdict is good for a registry on localhost only: the tests ran ${describeStandIns(standIns)}. ` +
+    `Pull the published images, unset OPENBAO_IMAGE and OPENBAO_NEXT_IMAGE, and run \`${command}\`.`
+  );
 }
 
 function mismatchOf(verdict: Tested, wanted: Tested): string | undefined {
@@ -131,9 +152,6 @@ function mismatchOf(verdict: Tested, wanted: Tested): string | undefined {
     return `is for commit ${short(verdict.commit)}, and HEAD is ${short(wanted.commit)}`;
   }
   if (!verdict.clean) return 'was made in a tree with uncommitted changes';
-  if (verdict.openbao !== wanted.openbao) {
-    return `is for ${otherOpenBao(verdict.openbao)}`;
-  }
   if (verdict.chartDigest !== wanted.chartDigest) return 'is for another chart';
   const others = differing(wanted.imageIds ?? {}, verdict.imageIds ?? {});
   return others.length > 0 ? `is for another image of ${others.join(' and ')}` : undefined;

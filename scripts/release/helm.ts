@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
 import type { AppImages } from '../app-images.ts';
+import { isLocalRegistry } from '../images/plan.ts';
 import { step } from '../progress.ts';
 import { run } from '../run.ts';
 import { ensureTool } from '../tools.ts';
@@ -18,8 +19,7 @@ const helm = async (...args: readonly string[]): Promise<string> => run(await en
 const chartIn = (registry: string): string => `oci://${registry}/charts/openbao-operator`;
 
 /** A registry on this machine uses http, for which Helm 4 needs a flag. */
-const registryOptions = (registry: string): string[] =>
-  /^(localhost|127\.)/.test(registry) ? ['--plain-http'] : [];
+const registryOptions = (registry: string): string[] => (isLocalRegistry(registry) ? ['--plain-http'] : []);
 
 /** What people run to install the chart from a registry, or from a file that they have to name. */
 export function installCommand(registry?: string): string {

@@ -18,19 +18,21 @@ async function repository() {
 
 test('notices a file that was moved away and back', async () => {
   await using folder = await repository();
-  const requireUnchanged = await watchTree(folder.path);
+  const { stamp, requireUnchanged } = await watchTree(folder.path);
   await writeFile(join(folder.path, 'outside-the-sources.log'), '');
   await requireUnchanged();
+  expect(await watchTree(folder.path)).toMatchObject({ stamp });
   // File times have the resolution of the kernel's tick.
   await sleep(20);
   await rename(join(folder.path, 'src/a.ts'), join(folder.path, 'b'));
   await rename(join(folder.path, 'b'), join(folder.path, 'src/a.ts'));
   await expect(requireUnchanged()).rejects.toThrow('src/a.ts changed during this run');
+  expect(await watchTree(folder.path)).not.toMatchObject({ stamp });
 });
 
 test('notices a source file that came and went', async () => {
   await using folder = await repository();
-  const requireUnchanged = await watchTree(folder.path);
+  const { requireUnchanged } = await watchTree(folder.path);
   await sleep(20);
   await writeFile(join(folder.path, 'src/b.ts'), '');
   await rm(join(folder.path, 'src/b.ts'));

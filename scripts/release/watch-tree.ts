@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { lstat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { gitFiles } from '../git-files.ts';
@@ -26,12 +27,19 @@ export async function requireNoneHidden(root = ROOT): Promise<void> {
   );
 }
 
+/** A working tree at one moment. */
+export interface WatchedTree {
+  /** A digest that stays the same until {@link requireUnchanged} would throw. */
+  readonly stamp: string;
+  /** @throws if a tracked file was changed or moved since, or a file was added to a folder of sources */
+  readonly requireUnchanged: () => Promise<void>;
+}
+
 /**
  * Starts to watch the working tree for what `git status` does not show, such as a switch to another branch and back.
- * @returns a check that throws if a tracked file was changed or moved since, or a file was added to a folder of sources
  * @throws as {@link requireNoneHidden}
  */
-export async function watchTree(root = ROOT): Promise<() => Promise<void>> {
+export async function watchTree(root = ROOT): Promise<WatchedTree> {
   await requireNoneHidden(root);
   const tracked = await gitFiles(root, 'ls-files');
   const folders = tracked.flatMap(foldersOf).filter((folder) => SOURCES.includes(folder.split('/')[0] ?? ''));
@@ -47,10 +55,11 @@ export async function watchTree(root = ROOT): Promise<() => Promise<void>> {
       ),
     );
   const before = await times();
-  return async () => {
+  const requireUnchanged = async (): Promise<void> => {
     await requireNoneHidden(root);
     const changed = files[(await times()).findIndex((time, index) => time !== before[index])];
     if (changed !== undefined)
       throw new Error(`${changed} changed during this run. Leave the working tree alone, and start again.`);
   };
+  return { stamp: hash('sha256', JSON.stringify([files, before])), requireUnchanged };
 }

@@ -14,7 +14,7 @@ const ENV = { NODE_OPTIONS: '--experimental-vm-modules --disable-warning=Experim
 const HIDDEN = 'It hides a failure with jest.retryTimes or test.failing. Remove that.';
 
 /** One file in what Jest writes with `--json`, as far as it is read here. Times are in milliseconds. */
-interface FileReport {
+export interface FileReport {
   readonly name: string;
   readonly status: string;
   readonly message: string;
@@ -105,7 +105,7 @@ async function readReport(path: string): Promise<readonly FileReport[]> {
 }
 
 /** A file that could not even be loaded, or whose preparation failed, counts as one failed test at least. */
-function fileRunOf(report: FileReport): FileRun {
+export function fileRunOf(report: FileReport): FileRun {
   const file = relative(process.cwd(), report.name);
   const results = report.assertionResults.map((test): TestResult => {
     const common = {

@@ -1,13 +1,14 @@
 /** Runs scripts/run-tests.ts, and with it a real Jest, on a small project in a temporary folder. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import { XMLParser } from 'fast-xml-parser';
 import { gapsIn, judge } from '../conformance/judge.ts';
 import { parseResults } from '../conformance/results.ts';
-import { asJson, asJunit, asTable } from '../conformance/show.ts';
+import { asJson, asJunit, asTable, describeSecondTry } from '../conformance/show.ts';
+import { readTries, secondTriesIn } from './journal.ts';
 import { longFiles } from './selection.ts';
 import { requireShard } from './tier.ts';
 
@@ -110,6 +111,59 @@ test('a flaky file passes CI with its first failure on record, and blocks a rele
     status: 1,
     count: '2 passed, 1 failed',
   });
+});
+
+test('a killed run is resumed: files that passed keep their results, and the others run', async () => {
+  const counted = `require('node:fs').appendFileSync('started', require('node:path').basename(__filename)[0]);`;
+  // Jest starts with the largest file.
+  const padded = (size: number, text: string): string => `${counted}\n${text}\n//`.padEnd(size * 1_000, '.');
+  writeProject(
+    {
+      'unit/a.test.js': padded(1, PASSING),
+      'disruption/b.test.js': padded(3, PASSING),
+      'disruption/c.test.js': padded(2, FLAKY),
+      'disruption/d.test.js': padded(
+        1,
+        `${FIRST_TIME} test('kills', () => { if (isFirst) process.kill(process.pid, 'SIGKILL'); });`,
+      ),
+    },
+    {},
+    { workerIdleMemoryLimit: undefined },
+  );
+  const journal = join(folder, 'journal');
+  const resume = () => {
+    rmSync(join(folder, 'shared.jsonl'), { force: true });
+    writeFileSync(join(folder, 'started'), '');
+    return {
+      ...runTests('unit', 'disruption', `--journal=${journal}`),
+      started: [...read('started')].sort().join(''),
+    };
+  };
+  writeFileSync(journal, '');
+  expect(resume()).toMatchObject({ status: 1, started: 'abcd' });
+  appendFileSync(journal, '\n{"file":"disruption/d.test.js","resu');
+  expect(resume()).toMatchObject({ status: 0, started: 'cd', count: '5 passed, 0 failed' });
+  expect(resume()).toMatchObject({ status: 0, started: '', count: '5 passed, 0 failed' });
+  expect(secondTriesIn(await readTries(journal)).map(describeSecondTry)).toEqual([
+    `passed only at a second try: disruption/c.test.js (failed once, first in: ${ID}: a backup is restored)`,
+  ]);
+});
+
+test('a file that is flaky, skips a test or fails after its tests runs again when the run is resumed', () => {
+  writeProject({
+    'e2e/flaky.test.js': FLAKY,
+    'e2e/skips.test.js': `${PASSING} test.skip('skipped', () => {});`,
+    'e2e/after.test.js': `${PASSING} afterAll(() => { throw new Error('no'); });`,
+  });
+  writeFileSync(join(folder, 'journal'), '');
+  expect(runTests('e2e', '--journal=journal').stdout).toContain('FLAKY: e2e/flaky.test.js');
+  const { stdout } = runTests('e2e', '--journal=journal');
+  expect(stdout).not.toContain('FLAKY');
+  expect(stdout.match(/^FAILED: .*/gm)?.sort()).toEqual([
+    'FAILED: e2e/after.test.js',
+    'FAILED: e2e/skips.test.js',
+  ]);
+  expect(read('journal').match(/^{"file":"e2e\/flaky/gm)).toHaveLength(3);
 });
 
 test('a file that crashes its worker once is flaky, and fails the unit tier', () => {

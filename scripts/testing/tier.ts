@@ -1,6 +1,8 @@
+import { join } from 'node:path';
 import { IMAGES } from '../../emulators/images.ts';
 import type { TestResult } from '../conformance/results.ts';
 import { hasFailed, listTests, runJest, type FileRun, type JestRun } from './jest.ts';
+import { JOURNAL_VARIABLE, keptTries, readTries } from './journal.ts';
 
 /** The run of a tier, which is a project of jest.config.js. */
 export interface TierRun {
@@ -20,7 +22,11 @@ export interface TierOptions {
   readonly files: readonly string[];
   /** Measures coverage, and writes it into this folder. */
   readonly coverageFolder?: string;
+  /** The path of a journal. Files that have passed in it keep their results, and the others' tries are added. */
+  readonly journal?: string | undefined;
 }
+
+const REPORTER = join(import.meta.dirname, 'journal-reporter.mts');
 
 /** Tiers without real servers. They give the same result each time, so a failure gets no second try. */
 export const IN_MEMORY: ReadonlySet<string> = new Set(['unit', 'simulation']);
@@ -66,14 +72,18 @@ function tierFailure(tier: string, message: string): TestResult {
  * miss a deadline. Their first failures stay in the results, as `retried`.
  */
 export async function runTier(tier: string, options: TierOptions): Promise<TierRun> {
-  const { coverageFolder } = options;
+  const { journal } = options;
   const started = performance.now();
-  const project = `--selectProjects=${tier}`;
-  const args = [project, ...(CONCURRENCY[tier] ?? [])];
-  if (coverageFolder !== undefined) args.push('--coverage', `--coverageDirectory=${coverageFolder}`);
-  const first = await runJest(args, options.files, { TESTS_FIRST_TRY: 'true' });
-  const second = IN_MEMORY.has(tier) ? { files: [] } : await retry(project, first);
-  const files = first.files.map((one) =>
+  const tries = journal === undefined ? [] : await readTries(journal);
+  const kept = keptTries(tries).filter(({ file }) => options.files.includes(file));
+  const rest = options.files.filter((file) => !kept.some((tried) => tried.file === file));
+  const jest = jestFor(tier, journal);
+  // The coverage of some files would be taken for that of the tier.
+  const args = [...(CONCURRENCY[tier] ?? []), ...(kept.length === 0 ? coverageOptions(options) : [])];
+  const isDone = rest.length === 0 && kept.length > 0;
+  const first = isDone ? { files: [] } : await jest(args, rest, { TESTS_FIRST_TRY: 'true' });
+  const second = IN_MEMORY.has(tier) ? { files: [] } : await retry(jest, first);
+  const files = [...kept, ...first.files].map((one) =>
     merge(
       one,
       second.files.find(({ file }) => file === one.file),
@@ -89,11 +99,24 @@ export async function runTier(tier: string, options: TierOptions): Promise<TierR
   };
 }
 
-async function retry(project: string, first: JestRun): Promise<JestRun> {
+function coverageOptions({ coverageFolder }: TierOptions): string[] {
+  return coverageFolder === undefined ? [] : ['--coverage', `--coverageDirectory=${coverageFolder}`];
+}
+
+function jestFor(tier: string, journal: string | undefined): typeof runJest {
+  const reporters = journal === undefined ? [] : ['--reporters=default', `--reporters=${REPORTER}`];
+  return (options, paths, variables) =>
+    runJest([`--selectProjects=${tier}`, ...reporters, ...options], paths, {
+      ...variables,
+      [JOURNAL_VARIABLE]: journal,
+    });
+}
+
+async function retry(jest: typeof runJest, first: JestRun): Promise<JestRun> {
   const failed = first.files.filter(hasFailed).map(({ file }) => file);
   if (failed.length === 0) return { files: [] };
   process.stderr.write(`\n${failed.length} file(s) failed; each gets a second try, alone.\n`);
-  return runJest([project, '--runInBand'], failed);
+  return jest(['--runInBand'], failed, { TESTS_FIRST_TRY: 'false' });
 }
 
 function merge(first: FileRun, second: FileRun | undefined): FileRun {

@@ -12,7 +12,17 @@ import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
-import { CONTROLLER, installOperator, installRelease, operatorSpace, RELEASE } from '../harness/release.ts';
+import { signalProgram } from '../harness/node.ts';
+import {
+  CONTROLLER,
+  installOperator,
+  DEFAULT_VERSION,
+  installRelease,
+  operatorSpace,
+  RELEASE,
+  upgradeReusingValues,
+} from '../harness/release.ts';
+import { SlowBackups } from '../harness/slow-backups.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
 const READY = { type: 'Ready', status: 'True' } as const;
@@ -112,6 +122,34 @@ describe.each(RELEASES)('clusters of release $version ($commit)', (release) => {
     expect(status?.backup?.recent?.map(({ key }) => key)).toEqual([second, first]);
     expect(await members()).toEqual(before.members);
     expect(await ownersOfData()).toBe('');
+  });
+});
+
+describe.each(RELEASES.slice(-1))('while a backup of release $version is uploaded', (release) => {
+  const space = shared(() => TestNamespace.create('release'));
+  const backups = shared(async () => {
+    await installRelease(release, DEFAULT_VERSION);
+    return SlowBackups.of(space(), 'bao', 1);
+  });
+
+  test('an upgrade with --reuse-values lets it finish, and the new operator counts it', async () => {
+    await backups().fill();
+    const member = await space().client.get(Pod, { namespace: space().name, name: 'bao-0' });
+    const running = await backups().begin('across');
+    // The upgrade takes longer than the rest of the upload.
+    await signalProgram(running, 'SIGSTOP');
+    await upgradeReusingValues();
+    await signalProgram(running, 'SIGCONT');
+    expect(await endOf(space(), 'across')).toMatchObject({ succeeded: true });
+    expect(await backups().agreed()).toMatchObject({ count: 1, consecutiveFailures: 0 });
+
+    await space().until(CronJob, 'bao-backup', 'runs the new executor', ({ spec }) => {
+      return spec.jobTemplate.spec?.template.spec?.containers[0]?.image === APP_IMAGES['backup-executor'];
+    });
+    expect(await backups().make('after')).toMatchObject({ succeeded: true });
+    expect(await backups().agreed()).toMatchObject({ count: 2, consecutiveFailures: 0 });
+    const now = await space().client.get(Pod, { namespace: space().name, name: 'bao-0' });
+    expect(now?.metadata.uid).toBe(member?.metadata.uid);
   });
 });
 

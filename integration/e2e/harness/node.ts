@@ -26,10 +26,15 @@ export function nodeOf({ metadata, spec }: Stored<Pod>): string {
  * Ends the program of a pod by SIGKILL, as the kernel does when memory runs out. Kubernetes itself always sends a SIGTERM
  * first, even for a forced deletion.
  */
-export async function killProgram(pod: Stored<Pod>): Promise<void> {
+export function killProgram(pod: Stored<Pod>): Promise<void> {
+  return signalProgram(pod, 'SIGKILL');
+}
+
+/** Sends a signal to the program of a pod, from its node. */
+export async function signalProgram(pod: Stored<Pod>, signal: NodeJS.Signals): Promise<void> {
   const id = pod.status?.containerStatuses?.[0]?.containerID?.replace('containerd://', '');
   if (id === undefined) throw new Error(`the pod ${pod.metadata.name} has no program that runs`);
-  await onNode(nodeOf(pod), 'ctr', '--namespace=k8s.io', 'tasks', 'kill', '--signal=SIGKILL', id);
+  await onNode(nodeOf(pod), 'ctr', '--namespace=k8s.io', 'tasks', 'kill', `--signal=${signal}`, id);
 }
 
 /**

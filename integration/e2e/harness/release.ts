@@ -18,21 +18,29 @@ export const CONTROLLER = { labels: 'app.kubernetes.io/component=controller' } a
 /** The chart of this checkout, or that of a release: a path or an address that Helm takes. */
 export const CHART = process.env.RELEASE_CHART || join(import.meta.dirname, '../../../chart');
 
+/** The value of the chart that gives new clusters the OpenBao of the tests. */
+export const DEFAULT_VERSION = `openbao.defaultVersion=${VERSIONS.openbao}`;
+
 /**
  * Installs or upgrades the chart. Pods are replaced only if the image id has changed, since the tag stays the same.
  * @param values of the chart, as `name=value`; what an earlier installation was given is forgotten
  */
 export function installOperator(...values: readonly string[]): Promise<void> {
-  return installChart(CHART, APP_IMAGES, [`openbao.defaultVersion=${VERSIONS.openbao}`, ...values]);
+  return installChart(CHART, APP_IMAGES, [DEFAULT_VERSION, ...values]);
+}
+
+/** Upgrades to this chart with `--reuse-values`, so that Helm does not read its defaults. */
+export function upgradeReusingValues(): Promise<void> {
+  return installChart(CHART, APP_IMAGES, [], '--reuse-values');
 }
 
 /** Installs an earlier release with its own chart and images, and returns the images. */
-export async function installRelease(release: Release): Promise<AppImages> {
+export async function installRelease(release: Release, ...values: readonly string[]): Promise<AppImages> {
   const images = await ensureReleasedImages(release);
   const cluster = await ensureCluster();
   await cluster.loadImage(...Object.values(images));
   await using source = await ReleasedSource.of(release, 'chart', 'Chart.yaml');
-  await installChart(join(source.folder, 'chart'), images, []);
+  await installChart(join(source.folder, 'chart'), images, values);
   return images;
 }
 
@@ -44,12 +52,17 @@ export async function loadReleasedExecutor(release: Release): Promise<void> {
   await cluster.tagImage(built, appImages(`v${release.version}`)['backup-executor']);
 }
 
-async function installChart(chart: string, images: AppImages, values: readonly string[]): Promise<void> {
+async function installChart(
+  chart: string,
+  images: AppImages,
+  values: readonly string[],
+  ...options: readonly string[]
+): Promise<void> {
   const operator = images['openbao-operator'];
   const image = await run('docker', ['image', 'inspect', '--format={{.Id}}', operator]);
   const tag = operator.split(':')[1] ?? '';
   const upgrade = [
-    ...['upgrade', '--install', RELEASE.name, chart],
+    ...['upgrade', '--install', RELEASE.name, chart, ...options],
     ...[`--namespace=${RELEASE.namespace}`, '--create-namespace', '--wait', '--timeout=5m'],
     ...['controller', 'provisioner'].map((part) => `--set-string=${part}.podAnnotations.image=${image}`),
     ...['image', 'executor.image'].map((part) => `--set-string=${part}.tag=${tag}`),
