@@ -136,7 +136,7 @@ test('a killed run is resumed: files that passed keep their results, and the oth
     writeFileSync(join(folder, 'started'), '');
     return {
       ...runTests('unit', 'disruption', `--journal=${journal}`),
-      started: [...read('started')].sort().join(''),
+      started: read('started').split('').sort().join(''),
     };
   };
   writeFileSync(journal, '');
