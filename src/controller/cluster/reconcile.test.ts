@@ -128,6 +128,11 @@ test('a cluster that was stored without a version keeps the one that it runs whe
   await kube.reconcile('old');
   expect(imageIn(kube.get(StatefulSet, 'old'))).toBe('openbao:2.4.0');
   expect(imageIn(kube.get(StatefulSet, 'new'))).toBe('openbao:2.6.2');
+
+  // As after a deletion of its StatefulSet.
+  kube.putCluster('without-set', {}, { version: '2.4.0' });
+  await kube.reconcile('without-set');
+  expect(imageIn(kube.get(StatefulSet, 'without-set'))).toBe('openbao:2.4.0');
 });
 
 test('volumes of another cluster are never taken for those of a set', async () => {

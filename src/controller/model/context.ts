@@ -56,8 +56,7 @@ export function contextOf(
   }: ContextOptions = {},
 ): ClusterContext {
   const sets = findMemberSets(operator, cluster);
-  // The API server gives a version to every cluster with a spec. One without any keeps what it runs when the default changes.
-  const version = versionOf(imageIn(sets.active) ?? '') ?? operator.settings.openbaoVersion;
+  const version = lastVersion(cluster, sets) ?? operator.settings.openbaoVersion;
   const given = withPullSecrets(specOf(cluster, version), operator.settings);
   const wanted = withPodIds(withBackupLogin(given), cluster, operator.settings);
   const size = (keepsSize && sets.active?.spec?.replicas) || wanted.replicas;
@@ -66,6 +65,11 @@ export function contextOf(
   const addresses = allAddresses({ cluster, names, sets, spec });
   const openbao = operator.connect({ cluster, names, spec, addresses, secrets, signal });
   return { operator, cluster, names, sets, spec, secrets, openbao, signal };
+}
+
+/** The API server gives a version to every cluster with a spec. One without any keeps what it runs, or last ran, when the default changes. */
+function lastVersion({ status }: OpenBaoCluster, sets: ClusterContext['sets']): string | undefined {
+  return versionOf(imageIn(sets.active) ?? '') ?? status?.version;
 }
 
 /** The addresses of all servers, including members that are being added or removed. */
