@@ -33,22 +33,23 @@ test.each([
   expect(found.split('\n')).toEqual([program, '/bin/busybox']);
 });
 
-test("openbao has the layout of the chart's default, unless it is an older published image", async () => {
+test("openbao has the layout of the chart's default, unless it is the published image of another version", async () => {
   const inspected = await run('docker', ['image', 'inspect', '--format={{json .Config}}', IMAGES.openbao]);
   const {
     User = '',
     Volumes,
     Labels,
-  } = JSON.parse(inspected) as { User?: string; Volumes: object; Labels?: object | null };
-  const isCurrent = RECIPE_LABEL in (Labels ?? {}) || !isOlder(VERSIONS.openbao, '2.6.0');
+  } = JSON.parse(inspected) as { User?: string; Volumes?: object | null; Labels?: object | null };
+  const isBuiltHere = RECIPE_LABEL in (Labels ?? {});
+  const isCurrent = isBuiltHere || !isOlder(VERSIONS.openbao, '2.6.0');
   const script = 'ls /bin/bao /usr/bin/bao 2>/dev/null; id -u openbao; id -g openbao';
   expect({
     found: (await inImage(IMAGES.openbao, 'sh', '-c', script)).split('\n'),
     user: User,
-    volumes: Object.keys(Volumes),
+    volumes: Object.keys(Volumes ?? {}),
   }).toEqual({
     found: [isCurrent ? '/usr/bin/bao' : '/bin/bao', '100', '1000'],
     user: isCurrent ? 'openbao' : '',
-    volumes: ['/openbao/file', '/openbao/logs'],
+    volumes: isBuiltHere || isOlder(VERSIONS.openbao, '2.7.0') ? ['/openbao/file', '/openbao/logs'] : [],
   });
 });
