@@ -59,7 +59,7 @@ async function testCandidate(candidate: CandidateRun, chart: string): Promise<Ou
   // Without a version, the tests would build images over those of the candidate.
   const results = await runAllTests(releaseVariables(chart, candidate.version), journal);
   await tree.requireUnchanged();
-  return { results, secondTries: secondTriesIn(await readTries(journal)) };
+  return { results, secondTries: secondTriesIn(await readTries(journal), results) };
 }
 
 const { values } = parseArgs({

@@ -47,7 +47,7 @@ async function runTiers(
     }
     process.stderr.write(`${tier}: ${files.length} of ${all.length} files\n`);
     // The coverage of some files would be taken for that of the tier.
-    const isMeasured = tier === 'unit' && files.length === all.length;
+    const isMeasured = tier === 'unit' && files.length === all.length && journal === undefined;
     const run = await runTier(tier, {
       files,
       journal,

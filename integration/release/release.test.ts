@@ -24,6 +24,8 @@ import {
 import type { Checkout } from '../../scripts/release/checkout.ts';
 import { requireVerdict, VERDICT_FILE, type Tested } from '../../scripts/release/gate.ts';
 import { KREW_FILE } from '../../scripts/release/krew.ts';
+import { JOURNAL_FILE } from '../../scripts/release/resume.ts';
+import { isPublished } from '../../scripts/release/stand-ins.ts';
 import { run } from '../../scripts/run.ts';
 import { addTry, readTries } from '../../scripts/testing/journal.ts';
 import { ensureTool } from '../../scripts/tools.ts';
@@ -63,19 +65,14 @@ async function startRegistry(folder: string, resources: AsyncDisposableStack): P
   });
 }
 
-const STAND_IN = {
-  wanted: 'openbao/openbao:9.0.0',
-  ran: 'openbao/openbao:1.2.3',
-  isPulled: false,
-  id: 'sha256:1',
-};
+const STAND_IN = { wanted: 'openbao/openbao:9.0.0', ran: 'openbao/openbao:1.2.3' };
 
-const beginRun = (folder: string, checkout: () => Checkout = () => CHECKOUT, openbao = STAND_IN) =>
+const beginRun = (folder: string, checkout: () => Checkout = () => CHECKOUT, openbao = () => 'sha256:1') =>
   CandidateRun.begin(
     join(folder, chartFile(version)),
     version,
     () => Promise.resolve(checkout()),
-    () => Promise.resolve([openbao]),
+    () => Promise.resolve({ standIns: [STAND_IN], readIds: () => Promise.resolve({ openbao: openbao() }) }),
   );
 
 /** Writes a verdict as `make conformance` does, with the same result for each promise. */
@@ -147,7 +144,7 @@ test('a run that could not give a verdict is refused before it starts, and the l
 test('results are kept only while the candidate, OpenBao and the working tree stay the same', async () => {
   await using copy = await copyCandidate();
   const passed = { file: 'a.test.ts', seconds: 1, results: [], isRetry: false };
-  const start = async (tree: string, openbao = STAND_IN) => {
+  const start = async (tree: string, openbao?: () => string) => {
     const { journal = '', changed } =
       (await (await beginRun(copy.address, undefined, openbao))?.start(tree)) ?? {};
     const kept = (await readTries(journal)).length;
@@ -164,10 +161,36 @@ test('results are kept only while the candidate, OpenBao and the working tree st
   const files = await fileDigests(copy.address, Object.keys(candidate?.files ?? {}));
   if (candidate !== undefined) await writeCandidate(copy.address, { ...candidate, files });
   expect(await start('two')).toEqual({ kept: 0, changed: ['the candidate'] });
-  expect(await start('two', { ...STAND_IN, id: 'sha256:2' })).toEqual({
+  expect(await start('two', () => 'sha256:2')).toEqual({
     kept: 0,
     changed: ['the images of OpenBao'],
   });
+});
+
+test('a run during which OpenBao is replaced gets no verdict, and keeps no results', async () => {
+  await using copy = await copyCandidate();
+  let id = 'sha256:1';
+  const conformance = await beginRun(copy.address, undefined, () => id);
+  await conformance?.start('tree');
+  id = 'sha256:2';
+  await expect(conformance?.end('{}')).rejects.toThrow('an image of OpenBao changed');
+  expect((await readdir(copy.address)).filter((file) => [VERDICT_FILE, JOURNAL_FILE].includes(file))).toEqual(
+    [],
+  );
+});
+
+test('an image counts as published only while its registry has that very image', async () => {
+  const name = `${published().host}/other/openbao:1.2.3`;
+  await run('docker', ['tag', CANDIDATE_IMAGES['backup-executor'], name]);
+  try {
+    expect(await isPublished(name)).toBe(false);
+    await run('docker', ['push', name]);
+    expect(await isPublished(name)).toBe(true);
+    await crane('copy', `${published().registry}/openbao-operator:v${version}`, name);
+    expect(await isPublished(name)).toBe(false);
+  } finally {
+    await run('docker', ['rmi', name]);
+  }
 });
 
 test('a verdict with a stand-in for OpenBao is refused for a registry on another machine', async () => {

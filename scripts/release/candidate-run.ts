@@ -5,8 +5,8 @@ import { basename, dirname, join } from 'node:path';
 import { chartFile, observe, readCandidate, type Candidate, type Observed } from './candidate.ts';
 import { readCheckout, type Checkout } from './checkout.ts';
 import { candidateProblem, conformanceCommand, testedOf, VERDICT_FILE, type Tested } from './gate.ts';
-import { openJournal, type OpenJournal, type Subject } from './resume.ts';
-import { readTestedOpenBao, standInsOf, type TestedOpenBao } from './stand-ins.ts';
+import { JOURNAL_FILE, openJournal, type OpenJournal, type Subject } from './resume.ts';
+import { readTestedOpenBao, type TestedOpenBao } from './stand-ins.ts';
 
 /** A run of the conformance tests on a candidate, which has to stay the same from its start to its end. */
 export class CandidateRun {
@@ -42,7 +42,7 @@ export class CandidateRun {
     chart: string,
     version: string,
     checkout: () => Promise<Checkout> = readCheckout,
-    readOpenBao: () => Promise<readonly TestedOpenBao[]> = readTestedOpenBao,
+    readOpenBao: () => Promise<TestedOpenBao> = readTestedOpenBao,
   ): Promise<CandidateRun | undefined> {
     if (/^[^:]+\.tgz$/.test(chart) && !existsSync(chart))
       throw new Error(`CHART is ${chart}, which does not exist.`);
@@ -53,11 +53,18 @@ export class CandidateRun {
       const command = conformanceCommand(folder, candidate.version);
       throw new Error(`The candidate in ${folder}/ has version ${candidate.version}. Run \`${command}\`.`);
     }
-    const verify = async (): Promise<Observed> => requireIntact(folder, candidate, await checkout());
-    const now = await verify();
-    const openbao = await readOpenBao();
-    const subject = { 'the candidate': digestOf(now), 'the images of OpenBao': digestOf(openbao) };
-    const tested = testedOf(candidate, now, standInsOf(openbao));
+    const now = await requireIntact(folder, candidate, await checkout());
+    const { standIns, readIds } = await readOpenBao();
+    const openbao = digestOf(await readIds());
+    const verify = async (): Promise<void> => {
+      await requireIntact(folder, candidate, await checkout());
+      if (digestOf(await readIds()) !== openbao)
+        throw new Error(
+          'The candidate gets no verdict: an image of OpenBao changed during this run. Start again.',
+        );
+    };
+    const subject = { 'the candidate': digestOf(now), 'the images of OpenBao': openbao };
+    const tested = testedOf(candidate, now, standIns);
     return new CandidateRun(folder, { version: candidate.version, tested, subject }, verify);
   }
 
@@ -72,10 +79,13 @@ export class CandidateRun {
 
   /**
    * Writes the verdict beside the candidate.
-   * @throws if the tree, a file or an image has changed during the run
+   * @throws if the tree, a file or an image has changed during the run. Its results are then gone.
    */
   async end(verdict: string): Promise<void> {
-    await this.#verify();
+    await this.#verify().catch(async (error: unknown) => {
+      await rm(join(this.#folder, JOURNAL_FILE), { force: true });
+      throw error;
+    });
     await writeFile(join(this.#folder, VERDICT_FILE), verdict);
   }
 }

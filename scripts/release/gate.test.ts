@@ -8,7 +8,6 @@ import {
   verdictProblem,
   type ReleaseVerdict,
 } from './gate.ts';
-import { standInsOf } from './stand-ins.ts';
 
 const COMMAND = 'make conformance CHART=release/openbao-operator-1.2.3.tgz VERSION=1.2.3';
 const imageIds = { 'openbao-operator': 'sha256:1', 'backup-executor': 'sha256:2' };
@@ -67,23 +66,20 @@ test.each<[string, Partial<ReleaseVerdict>]>([
   expect(problem).toContain(COMMAND);
 });
 
-const published = { wanted: 'openbao/openbao:9.0.0', ran: 'openbao/openbao:9.0.0', isPulled: true };
-
 test('a verdict with the published OpenBao is good for any registry', () => {
-  expect(registryProblem(standInsOf([published]), 'ghcr.io/example', COMMAND)).toBeUndefined();
+  expect(registryProblem([], 'ghcr.io/example', COMMAND)).toBeUndefined();
 });
 
 test.each([
-  ['openbao/openbao:2.4.0', { ran: 'openbao/openbao:2.4.0' }],
-  ['localhost/openbao/openbao:9.0.0', { ran: 'localhost/openbao/openbao:9.0.0' }],
-  ['openbao/openbao:9.0.0 (not pulled from a registry)', { isPulled: false }],
-])('a verdict with %s is good for a local registry only', (named, change) => {
-  const standIns = standInsOf([published, { ...published, ...change }]);
+  ['openbao/openbao:2.4.0', 'openbao/openbao:2.4.0 in place of the published openbao/openbao:9.0.0'],
+  ['openbao/openbao:9.0.0', 'an openbao/openbao:9.0.0 that its registry has not confirmed'],
+])('a verdict with the stand-in %s is good for a local registry only', (ran, named) => {
+  const standIns = [{ ran, wanted: 'openbao/openbao:9.0.0' }];
   for (const registry of ['localhost:5000/example', '127.0.0.1:5000', 'localhost'])
     expect(registryProblem(standIns, registry, COMMAND)).toBeUndefined();
   for (const registry of ['ghcr.io/localhost', 'localhost.example.com/a', '127.0.0.1.example.com:5000']) {
     const problem = registryProblem(standIns, registry, COMMAND);
-    expect(problem).toContain(`ran ${named} in place of the published openbao/openbao:9.0.0. `);
+    expect(problem).toContain(`ran ${named}. `);
     expect(problem).toContain(COMMAND);
   }
 });

@@ -3,49 +3,50 @@ import { IMAGES } from '../../emulators/images.ts';
 import { CURRENT_OPENBAO } from '../../emulators/openbao.ts';
 import { ensureImages } from '../images.ts';
 import { run } from '../run.ts';
+import { ensureTool } from '../tools.ts';
+import { readImageIds } from './candidate.ts';
 
-/** An image of OpenBao that tests ran in place of a published one. */
-export const standInSchema = z.object({ wanted: z.string(), ran: z.string(), isPulled: z.boolean() });
+/** An image of OpenBao that tests ran, in place of the published one that a release asks for. */
+export const standInSchema = z.object({ ran: z.string(), wanted: z.string() });
 
 /** One of {@link standInSchema}. */
 export type StandIn = Readonly<z.output<typeof standInSchema>>;
 
-/** An image of OpenBao that tests run, with the published one that a release asks for. */
-export interface TestedOpenBao extends StandIn {
-  readonly id: string;
+/** The OpenBao that clusters run in tests, and the one that they are upgraded to. */
+export interface TestedOpenBao {
+  /** Reads the IDs that their images have now. */
+  readonly readIds: () => Promise<Readonly<Record<string, string>>>;
+  readonly standIns: StandIn[];
 }
 
-/** The OpenBao that clusters run in tests, and the one that they are upgraded to. Missing images are pulled or built. */
-export async function readTestedOpenBao(): Promise<TestedOpenBao[]> {
+/** Looks at the images of OpenBao. Missing ones are pulled or built. */
+export async function readTestedOpenBao(): Promise<TestedOpenBao> {
   const keys = ['openbao', 'nextOpenbao'] as const;
   await ensureImages(keys);
-  return Promise.all(
-    keys.map(async (key) => {
-      const inspected = await run('docker', [
-        'image',
-        'inspect',
-        '--format={{.Id}} {{len .RepoDigests}}',
-        IMAGES[key],
-      ]);
-      const [id = '', digests] = inspected.split(' ');
-      return { wanted: CURRENT_OPENBAO[key], ran: IMAGES[key], isPulled: digests !== '0', id };
-    }),
-  );
+  const standIns: StandIn[] = [];
+  for (const key of keys) {
+    const [ran, wanted] = [IMAGES[key], CURRENT_OPENBAO[key]];
+    if (ran !== wanted || !(await isPublished(ran))) standIns.push({ ran, wanted });
+  }
+  return {
+    standIns,
+    readIds: () => readImageIds({ openbao: IMAGES.openbao, nextOpenbao: IMAGES.nextOpenbao }),
+  };
 }
 
-/** Those that are not what a release asks for. A name alone proves nothing: any image can be given it. */
-export function standInsOf(tested: readonly StandIn[]): StandIn[] {
-  return tested
-    .filter(({ wanted, ran, isPulled }) => ran !== wanted || !isPulled)
-    .map(({ wanted, ran, isPulled }) => ({ wanted, ran, isPulled }));
+/** Whether the engine's image is the one that its registry has under that name. Any image can be given a name. */
+export async function isPublished(image: string): Promise<boolean> {
+  const own = await run('docker', ['image', 'inspect', '--format={{join .RepoDigests " "}}', image]);
+  if (own === '') return false;
+  const published = await run(await ensureTool('crane'), ['digest', image]).catch(() => undefined);
+  return own.split(' ').some((name) => published !== undefined && name.endsWith(`@${published}`));
 }
 
-/** `openbao/openbao:2.4.0 (not pulled from a registry) in place of the published openbao/openbao:2.6.2`, for each. */
+/** `openbao/openbao:2.4.0 in place of the published openbao/openbao:2.6.2`, for each. */
 export function describeStandIns(standIns: readonly StandIn[]): string {
-  return standIns
-    .map(
-      ({ wanted, ran, isPulled }) =>
-        `${ran}${isPulled ? '' : ' (not pulled from a registry)'} in place of the published ${wanted}`,
-    )
-    .join(', and ');
+  const describe = ({ ran, wanted }: StandIn): string =>
+    ran === wanted
+      ? `an ${ran} that its registry has not confirmed`
+      : `${ran} in place of the published ${wanted}`;
+  return standIns.map(describe).join(', and ');
 }

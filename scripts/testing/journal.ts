@@ -42,11 +42,15 @@ export interface SecondTry {
   readonly firstFailure: TestResult | undefined;
 }
 
-/** The files whose last try passed, after one that failed. */
-export function secondTriesIn(tries: readonly Try[]): SecondTry[] {
+/**
+ * The files that have failed a try, but not in the end. A crash of Jest counts for jest.config.js.
+ * @param results of the last run, with those that it kept
+ */
+export function secondTriesIn(tries: readonly Try[], results: readonly TestResult[]): SecondTry[] {
+  const failing = new Set(results.filter(({ status }) => status === 'failed').map(({ file }) => file));
   return [...Map.groupBy(tries, ({ file }) => file)].flatMap(([file, own]) => {
-    const failed = own.filter(({ results }) => !isGreen(results));
-    if (failed.length === 0 || failed.at(-1) === own.at(-1)) return [];
+    const failed = own.filter((tried) => !isGreen(tried.results));
+    if (failed.length === 0 || failing.has(file)) return [];
     return {
       file,
       failed: failed.length,

@@ -144,8 +144,11 @@ test('a killed run is resumed: files that passed keep their results, and the oth
   appendFileSync(journal, '\n{"file":"disruption/d.test.js","resu');
   expect(resume()).toMatchObject({ status: 0, started: 'cd', count: '5 passed, 0 failed' });
   expect(resume()).toMatchObject({ status: 0, started: '', count: '5 passed, 0 failed' });
-  expect(secondTriesIn(await readTries(journal)).map(describeSecondTry)).toEqual([
+  expect(
+    secondTriesIn(await readTries(journal), parseResults(read('shared.jsonl'))).map(describeSecondTry),
+  ).toEqual([
     `passed only at a second try: disruption/c.test.js (failed once, first in: ${ID}: a backup is restored)`,
+    'passed only at a second try: jest.config.js (failed once, first in: the disruption tier)',
   ]);
 });
 

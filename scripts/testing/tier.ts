@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { IMAGES } from '../../emulators/images.ts';
 import type { TestResult } from '../conformance/results.ts';
 import { hasFailed, listTests, runJest, type FileRun, type JestRun } from './jest.ts';
-import { JOURNAL_VARIABLE, keptTries, readTries } from './journal.ts';
+import { addTry, JOURNAL_VARIABLE, keptTries, readTries } from './journal.ts';
 
 /** The run of a tier, which is a project of jest.config.js. */
 export interface TierRun {
@@ -72,14 +72,14 @@ function tierFailure(tier: string, message: string): TestResult {
  * miss a deadline. Their first failures stay in the results, as `retried`.
  */
 export async function runTier(tier: string, options: TierOptions): Promise<TierRun> {
-  const { journal } = options;
+  const { journal, coverageFolder } = options;
   const started = performance.now();
   const tries = journal === undefined ? [] : await readTries(journal);
   const kept = keptTries(tries).filter(({ file }) => options.files.includes(file));
   const rest = options.files.filter((file) => !kept.some((tried) => tried.file === file));
   const jest = jestFor(tier, journal);
-  // The coverage of some files would be taken for that of the tier.
-  const args = [...(CONCURRENCY[tier] ?? []), ...(kept.length === 0 ? coverageOptions(options) : [])];
+  const args = [...(CONCURRENCY[tier] ?? [])];
+  if (coverageFolder !== undefined) args.push('--coverage', `--coverageDirectory=${coverageFolder}`);
   const isDone = rest.length === 0 && kept.length > 0;
   const first = isDone ? { files: [] } : await jest(args, rest, { TESTS_FIRST_TRY: 'true' });
   const second = IN_MEMORY.has(tier) ? { files: [] } : await retry(jest, first);
@@ -89,18 +89,19 @@ export async function runTier(tier: string, options: TierOptions): Promise<TierR
       second.files.find(({ file }) => file === one.file),
     ),
   );
-  const errors = [first, second].flatMap(({ error }: JestRun) => (error === undefined ? [] : [error]));
+  const errors = [first, second].flatMap(({ error }: JestRun) =>
+    error === undefined ? [] : [tierFailure(tier, error)],
+  );
+  if (journal !== undefined)
+    for (const error of errors)
+      addTry(journal, { file: error.file, seconds: 0, results: [error], isRetry: false });
   return {
     tier,
     seconds: (performance.now() - started) / 1_000,
     ...(!IN_MEMORY.has(tier) && { openbao: IMAGES.openbao }),
     files: Object.fromEntries(files.map(({ file, seconds }) => [file, seconds])),
-    results: [...files.flatMap(({ results }) => results), ...errors.map((error) => tierFailure(tier, error))],
+    results: [...files.flatMap(({ results }) => results), ...errors],
   };
-}
-
-function coverageOptions({ coverageFolder }: TierOptions): string[] {
-  return coverageFolder === undefined ? [] : ['--coverage', `--coverageDirectory=${coverageFolder}`];
 }
 
 function jestFor(tier: string, journal: string | undefined): typeof runJest {
