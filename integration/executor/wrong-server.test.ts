@@ -28,19 +28,19 @@ describe('check describes what responds at the address', () => {
       'a standby',
       standby,
       12,
-      /is a standby of https:\/\/node-\d:8200\n *Add the address of the leader \(--address\)/,
+      /is a standby of https:\/\/node-\d:8200\n *Add the address of the leader \(BAO_ADDR\)/,
     ],
     [
       'an OpenBao without Raft',
       () => inMemory().address,
       2,
-      /uses inmem storage, and only Raft storage has snapshots\n *Give the address \(--address\) of/,
+      /uses inmem storage, and only Raft storage has snapshots\n *Give the address \(BAO_ADDR\) of/,
     ],
     [
       'another service',
       () => minio().address,
       15,
-      /Check the address \(--address\): a proxy or another service/,
+      /Check the address \(BAO_ADDR\): a proxy or another service/,
     ],
     [
       'a server that speaks https, asked over http',
