@@ -32,6 +32,11 @@ const bao = shared(async () => {
   await newAwsBucket(store(), NAMED.bucket);
   await space().apply(store().secret('s3-credentials'));
   await space().applyText(await readFile(MANIFEST, 'utf8'));
+  // Its schedule would add a backup at 03:00 UTC, and these tests count backups.
+  if (new Date().getUTCHours() === 2) {
+    const patch = JSON.stringify({ spec: { backup: { timeZone: 'Asia/Tokyo' } } });
+    await space().kubectl('patch', 'obc', NAMED.cluster, '--type=merge', `--patch=${patch}`);
+  }
   return ManagedCluster.reach(space(), NAMED.cluster, 3);
 });
 

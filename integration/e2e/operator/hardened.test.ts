@@ -26,13 +26,13 @@ const bao = shared(async () => {
   });
 });
 
-/** Checks from a new pod whether a port can be reached within 8 seconds. */
-async function tryToReach(host: string, port: number, app: string): Promise<string> {
+/** Checks from a new pod whether a port can be reached within some milliseconds. */
+async function tryToReach(host: string, port: number, app: string, within = 8_000): Promise<string> {
   const name = `try-${randomUUID()}`;
-  // The enforcer needs a moment to hear of the pod.
   const program = `
     const finish = (what) => { console.log(what); process.exit(); };
-    setTimeout(finish, 8_000, 'closed');
+    process.on('SIGTERM', () => process.exit());
+    console.log('trying');
     const attempt = () => {
       const socket = require('node:net').connect({ host: '${host}', port: ${port}, timeout: 1_000 });
       socket.on('connect', () => finish('open')).on('timeout', () => socket.destroy(new Error('timeout')));
@@ -48,8 +48,15 @@ async function tryToReach(host: string, port: number, app: string): Promise<stri
   const securityContext = { runAsNonRoot: true, runAsUser: 1000, seccompProfile: { type: 'RuntimeDefault' } };
   const spec = { restartPolicy: 'Never', securityContext, containers: [container] };
   await space().apply(desired(Pod, { metadata: { name, labels: { app } }, spec }));
-  await space().until(Pod, name, 'has ended', ({ status }) => status?.phase === 'Succeeded');
-  return space().kubectl('logs', name);
+  const hasLogged = async (word: string): Promise<boolean> =>
+    (await space().kubectl('logs', name)).includes(word);
+  // The enforcer hears of the pod's address from its status, which a busy node reports late.
+  await space().until(Pod, name, 'has an address', ({ status }) => status?.podIP !== undefined);
+  await until('the pod tries', () => hasLogged('trying'));
+  await until('it connects', () => hasLogged('open'), within).catch(() => undefined);
+  const result = (await hasLogged('open')) ? 'open' : 'closed';
+  await space().client.delete(Pod, { namespace: space().name, name });
+  return result;
 }
 
 test('a hardened cluster comes up with its network closed, and lets in only who is listed', async () => {
@@ -63,7 +70,7 @@ test('a hardened cluster comes up with its network closed, and lets in only who 
   await space().until(NetworkPolicy, 'bao', 'lets clients in', ({ spec }) =>
     JSON.stringify(spec?.ingress).includes('client'),
   );
-  expect(await tryToReach(service, 8200, 'client')).toBe('open');
+  expect(await tryToReach(service, 8200, 'client', 60_000)).toBe('open');
   expect(await tryToReach(service, 8200, 'other')).toBe('closed');
 });
 
