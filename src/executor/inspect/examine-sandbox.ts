@@ -4,6 +4,7 @@ import { DEVICE_SEAL } from '../../api/cluster/rehearsal.ts';
 import { programName } from '../../api/product.ts';
 import type { ReportedRehearsal } from '../../api/report.ts';
 import { Failure } from '../../base/failure.ts';
+import { firstNames } from '../../base/first-names.ts';
 import type { Sandbox } from '../../sandbox/sandbox.ts';
 import {
   enginesMissing,
@@ -176,9 +177,6 @@ const MAX_NAME_LENGTH = 60;
 
 function named(what: string, names: readonly string[]): string[] {
   if (names.length === 0) return [];
-  const shown = names
-    .slice(0, MAX_NAMES)
-    .map((name) => name.replace(/\p{Cc}/gu, '?').slice(0, MAX_NAME_LENGTH));
-  const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : '';
-  return [`${what}: ${shown.join(', ')}${more}`];
+  const shown = names.map((name) => name.replace(/\p{Cc}/gu, '?').slice(0, MAX_NAME_LENGTH));
+  return [`${what}: ${firstNames(shown, MAX_NAMES)}`];
 }

@@ -1,3 +1,4 @@
+import { firstNames } from '../../base/first-names.ts';
 import { apiPath, folderPath } from '../../recovery/kv-path.ts';
 import type { Miss, RecoveredSecret, SecretLocation } from '../../api/recovered.ts';
 import { listKeys, readSecret, type UnsealedSandbox } from './kv-reader.ts';
@@ -34,8 +35,7 @@ async function explainMiss(
   const listPath = folderPath(location);
   const names = await listKeys(sandbox, listPath);
   if (names.length === 0) return { readPath, location };
-  const more = names.length > SHOWN_NAMES ? ` and ${names.length - SHOWN_NAMES} more` : '';
-  const hint = `Name one of its secrets: ${names.slice(0, SHOWN_NAMES).join(', ')}${more}. For all of them, add --recursive.`;
+  const hint = `Name one of its secrets: ${firstNames(names, SHOWN_NAMES)}. For all of them, add --recursive.`;
   return {
     readPath,
     listPath,

@@ -1,4 +1,5 @@
 import { asFailure } from '../../../base/failure.ts';
+import { firstNames } from '../../../base/first-names.ts';
 import { isOlder } from '../../../base/version.ts';
 import { versionOf } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
@@ -60,16 +61,11 @@ function needPlugins({ methods, engines }: Mounts, version: string): Phase | und
     mounts.filter(({ type, isBuiltIn }) => isBuiltIn && types.has(type));
   const ending = [...among(methods, MOVED_METHODS), ...among(engines, MOVED_ENGINES)];
   const names = ending.map(({ path, type }) => `${path} (${type})`);
-  return names.length === 0 ? undefined : phase('mountsNeedPlugins', version, listOf(names));
+  return names.length === 0 ? undefined : phase('mountsNeedPlugins', version, firstNames(names, MAX_NAMES));
 }
 
 function unreadable({ forbidden, namespaces }: Mounts, version: string): Phase | undefined {
   const names = [...forbidden, ...namespaces.map((name) => `the namespace ${name}`)];
   if (names.length === 0) return undefined;
-  return phase('mountsUnreadable', version, listOf(names), `${SKIP_MOUNT_CHECK}=unreadable`);
-}
-
-function listOf(names: readonly string[]): string {
-  const more = names.length - MAX_NAMES;
-  return names.slice(0, MAX_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  return phase('mountsUnreadable', version, firstNames(names, MAX_NAMES), `${SKIP_MOUNT_CHECK}=unreadable`);
 }

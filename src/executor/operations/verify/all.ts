@@ -1,4 +1,5 @@
 import { Failure } from '../../../base/failure.ts';
+import { firstNames } from '../../../base/first-names.ts';
 import { byKey } from '../../../base/paths.ts';
 import { manifestKey } from '../../../archive/keys.ts';
 import { markedBackups, type Unusable } from '../../repository/catalogue.ts';
@@ -67,13 +68,12 @@ function failureOf(
 }
 
 function errorFor(failed: readonly Verdict[], total: number): Failure {
-  const more = failed.length > NAMED ? ` and ${failed.length - NAMED} more` : '';
-  const keys = failed.slice(0, NAMED).map(({ key }) => key);
+  const keys = failed.map(({ key }) => key);
   const isDamaged = failed.some(({ result }) => result === 'damaged');
   const code = isDamaged ? 'snapshot-unproven' : (failed[0]?.failure?.code ?? 'not-a-backup');
   return new Failure(
     code,
-    `${failed.length} of ${total} backups cannot be restored: ${keys.join(', ')}${more}`,
+    `${failed.length} of ${total} backups cannot be restored: ${firstNames(keys, NAMED)}`,
     {
       hint: 'Replace them with good copies if you have any, and check the disks of the store.',
     },
