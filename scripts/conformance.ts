@@ -62,22 +62,24 @@ async function testCandidate(candidate: CandidateRun, chart: string): Promise<Ou
   return { results, secondTries: secondTriesIn(await readTries(journal), results) };
 }
 
-const { values } = parseArgs({
-  options: {
-    results: { type: 'string' },
-    output: { type: 'string', default: 'dist/conformance' },
-    chart: { type: 'string', default: '' },
-    version: { type: 'string', default: '' },
-  },
-});
-
-async function outcomeOf(candidate: CandidateRun | undefined): Promise<Outcome> {
+async function outcomeOf(
+  candidate: CandidateRun | undefined,
+  values: { readonly results?: string; readonly chart: string; readonly version: string },
+): Promise<Outcome> {
   if (values.results !== undefined) return { results: parseResults(await readFile(values.results, 'utf8')) };
   if (candidate !== undefined) return testCandidate(candidate, values.chart);
   return { results: await runAllTests(releaseVariables(values.chart, values.version)) };
 }
 
 await script(async () => {
+  const { values } = parseArgs({
+    options: {
+      results: { type: 'string' },
+      output: { type: 'string', default: 'dist/conformance' },
+      chart: { type: 'string', default: '' },
+      version: { type: 'string', default: '' },
+    },
+  });
   const { output, chart } = values;
   const full = values.results === undefined;
   const candidate = full ? await CandidateRun.begin(chart, values.version) : undefined;
@@ -86,7 +88,7 @@ await script(async () => {
     tested: { full, ...(await readCheckout()) },
   };
   const files = testFiles();
-  const { results, secondTries = [] } = await outcomeOf(candidate);
+  const { results, secondTries = [] } = await outcomeOf(candidate, values);
   const rows = judge(readPromises(), files, results);
   const gaps = gapsIn(rows, !full);
   const failures = failuresIn(results);

@@ -23,7 +23,7 @@ const ROOT = join(import.meta.dirname, '../..');
 const { name, version } = packageJson;
 
 /** All platforms of a release. */
-export const PLATFORMS = Object.keys(NODE_PACKAGES) as Platform[];
+const PLATFORMS = Object.keys(NODE_PACKAGES) as Platform[];
 
 const NATIVE_PLATFORM = `linux-${NATIVE_ARCHITECTURE}`;
 
@@ -40,9 +40,8 @@ export function choosePlatform(given: string): Platform {
 /** The one folder in an archive, and its file name without `.tar.gz`. */
 export const archiveName = (platform: Platform): string => `${name}-${version}-${platform}`;
 
-/** Which archives to pack, and how. */
+/** How to pack archives. */
 export interface ArchiveOptions {
-  readonly platforms?: readonly Platform[];
   /** The level of gzip. 1 takes a third of the time. */
   readonly compression?: number;
 }
@@ -54,11 +53,11 @@ export interface ArchiveOptions {
 export async function packArchives(
   folder: string,
   packages: readonly BundledPackage[],
-  { platforms = PLATFORMS, compression }: ArchiveOptions = {},
+  { compression }: ArchiveOptions = {},
 ): Promise<void> {
   const licenses = await licensesOf(packages);
   const archives: PluginArchive[] = [];
-  for (const platform of platforms) {
+  for (const platform of PLATFORMS) {
     const file = await packArchive(folder, platform, licenses, compression);
     const { [file]: digest = '' } = await fileDigests(folder, [file]);
     archives.push({

@@ -1,4 +1,3 @@
-import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -55,15 +54,15 @@ export class CandidateRun {
     }
     const now = await requireIntact(folder, candidate, await checkout());
     const { standIns, readIds } = await readOpenBao();
-    const openbao = digestOf(await readIds());
+    const openbao = JSON.stringify(await readIds());
     const verify = async (): Promise<void> => {
       await requireIntact(folder, candidate, await checkout());
-      if (digestOf(await readIds()) !== openbao)
+      if (JSON.stringify(await readIds()) !== openbao)
         throw new Error(
           'The candidate gets no verdict: an image of OpenBao changed during this run. Start again.',
         );
     };
-    const subject = { 'the candidate': digestOf(now), 'the images of OpenBao': openbao };
+    const subject = { 'the candidate': JSON.stringify(now), 'the images of OpenBao': openbao };
     const tested = testedOf(candidate, now, standIns);
     return new CandidateRun(folder, { version: candidate.version, tested, subject }, verify);
   }
@@ -89,8 +88,6 @@ export class CandidateRun {
     await writeFile(join(this.#folder, VERDICT_FILE), verdict);
   }
 }
-
-const digestOf = (value: object): string => hash('sha256', JSON.stringify(value));
 
 async function requireIntact(folder: string, candidate: Candidate, checkout: Checkout): Promise<Observed> {
   const now = await observe(folder, candidate, checkout);

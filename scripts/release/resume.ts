@@ -6,7 +6,7 @@ import { parseJson } from '../../src/base/json.ts';
 /** The journal of a candidate's tests, in its folder. Its first line names their subject. */
 export const JOURNAL_FILE = 'journal.jsonl';
 
-/** Digests of all that the result of a test depends on, by the words for it. */
+/** The state of all that the result of a test depends on, by the words for it. */
 export type Subject = Readonly<Record<string, string>>;
 
 /** A journal that a run can continue. */
