@@ -412,7 +412,7 @@ test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
     restore({ tokenSecretRef: { name: 'token', namespace: 'other' } }),
     'leave namespace out',
   ],
-])('a restore: %s', async (_rule, allowed, refused, message) => {
+])('%s, in a restore', async (_rule, allowed, refused, message) => {
   await admit(allowed, Restore);
   await expect(admit(refused, Restore)).rejects.toThrow(message);
 });
