@@ -31,6 +31,7 @@ const NO_LEADER = /active cluster node not found|not the leader|leadership (lost
 export interface Peer {
   readonly node_id: string;
   readonly voter: boolean;
+  readonly leader?: boolean;
 }
 
 /** How an {@link OpenBaoClient} reaches its cluster. */

@@ -20,6 +20,12 @@ async function peers(cluster: ManagedCluster): Promise<string[]> {
   return (await cluster.peers()).map((server) => server.node_id).sort();
 }
 
+/** Any member may have won the last election. OpenBao does not demote a leader, and one that removes itself may hang. */
+async function standbys(): Promise<string[]> {
+  const others = (await bao().peers()).filter(({ leader }) => !leader);
+  return others.map(({ node_id: id }) => id).sort();
+}
+
 async function servesCurrentCertificate(member: string): Promise<boolean> {
   const { namespace, certificate } = bao().names;
   const { data = {} } = (await space().client.get(Secret, { namespace, name: certificate })) ?? {};
@@ -119,7 +125,8 @@ test('the operator updates its own login with a new CA of Kubernetes', async () 
 test('a member that lost its vote gets it back', async () => {
   // A member that has just joined has no vote either, and would end the next wait too early.
   await until('all have a vote', async () => (await bao().peers()).every(({ voter }) => voter), 120_000);
-  await bao().request('POST', 'sys/storage/raft/demote', { server_id: 'bao-1' });
+  const [member] = await standbys();
+  await bao().request('POST', 'sys/storage/raft/demote', { server_id: member });
   await until('it has none', async () => (await bao().peers()).some(({ voter }) => !voter));
   await bao().change({ upgrade: { blueGreen: { deadline: '18m' } } });
   await until('it votes again', async () => (await bao().peers()).every(({ voter }) => voter));
@@ -128,7 +135,8 @@ test('a member that lost its vote gets it back', async () => {
 test('a member that was taken out of the Raft cluster is reported, and rejoins by the steps in the status', async () => {
   // OpenBao would add one again that was to get its vote just then.
   await until('all have a vote', async () => (await bao().peers()).every(({ voter }) => voter));
-  await bao().request('POST', 'sys/storage/raft/remove-peer', { server_id: 'bao-2' });
+  const [, member] = await standbys();
+  await bao().request('POST', 'sys/storage/raft/remove-peer', { server_id: member });
   // The operator looks into OpenBao only now and then, and after each change.
   await bao().change({ upgrade: { blueGreen: { deadline: '16m' } } });
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'False', reason: 'NotJoined' });
