@@ -1,5 +1,6 @@
 import type { Inventory, ReportedBackup, ReportedVerdict } from '../../api/report.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
+import { firstNames } from '../../base/first-names.ts';
 import { byKey } from '../../base/paths.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
@@ -198,9 +199,8 @@ function retentionFailure(step: string, cause: Failure): Failure {
 }
 
 /** On Ceph, aborting such an upload, manually or by a lifecycle rule, destroys the object. */
-function stillListed([first = '', ...more]: readonly string[]): string {
-  const which = more.length === 0 ? first : `${first} and ${more.length} more`;
-  return `${which}: the store still lists the upload of this finished object. Do not abort that upload`;
+function stillListed(keys: readonly string[]): string {
+  return `${firstNames(keys, 1)}: the store still lists the upload of this finished object. Do not abort that upload`;
 }
 
 /** A run has stored a backup that a restore refuses. It is no success, and no other backup is deleted in its favour. */

@@ -1,3 +1,4 @@
+import { firstNames } from '../../base/first-names.ts';
 import type { CalmEnd, Scene } from '../model/scene.ts';
 import type { Observation } from '../world/observations.ts';
 
@@ -28,6 +29,5 @@ export interface Checker {
 
 /** A few names for a sentence. */
 export function some(names: Iterable<string>): string {
-  const all = [...names];
-  return all.length > 3 ? `${all.slice(0, 3).join(', ')} and ${all.length - 3} more` : all.join(', ');
+  return firstNames([...names], 3);
 }
