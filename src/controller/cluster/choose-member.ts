@@ -45,8 +45,8 @@ export interface Wait {
 /** Which member is replaced next. */
 export interface MemberChoice {
   readonly member?: Member;
-  /** Whether the leader has to step down before that. */
-  readonly stepsDown?: boolean;
+  /** The leader, if it has to step down before that. */
+  readonly stepsDown?: string;
   readonly wait?: Wait | undefined;
 }
 
@@ -72,7 +72,7 @@ export function chooseMember(members: readonly Member[], replication: Replicatio
   if (peers === undefined || next.member.pod !== leader) return { member: next.member };
   const fix = `If it becomes the leader again each time, see its log. To replace it anyway: ${command('deletePods', { pods: [leader] })}`;
   return {
-    stepsDown: true,
+    stepsDown: leader,
     wait: { reason: `${leader} has to step down as leader first`, fix, isPolled: true },
   };
 }

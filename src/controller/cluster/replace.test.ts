@@ -128,11 +128,11 @@ describe('a member that is to be replaced', () => {
     const replication = { lagging: new Map<string, ServerState>(), peers: votes() };
     expect(chooseMember(three({}, NEW), replication).member?.pod).toBe('bao-2');
     const { stepsDown, wait } = chooseMember(three({}, NEW, NEW), replication);
-    expect(stepsDown).toBe(true);
+    expect(stepsDown).toBe('bao-0');
     // Without a fix, a leader that is elected again each time would be made to step down forever, unreported.
     expect(wait?.fix).toContain('kubectl delete pod bao-0');
     // Regardless of its labels: OpenBao may not be able to write them.
-    expect(chooseMember(three({ active: false }, NEW, NEW), replication)).toMatchObject({ stepsDown: true });
+    expect(chooseMember(three({ active: false }, NEW, NEW), replication).stepsDown).toBe('bao-0');
   });
 });
 
@@ -318,6 +318,26 @@ describe('a rolling upgrade', () => {
     expect(replaced).toEqual(['bao-1', 'bao-2', 'bao-0']);
     expect(kube.openbao.writes.filter((write) => write.endsWith('step-down'))).toHaveLength(1);
     expect(upgraded(kube)).toMatchObject({ status: 'True', message: `all members run ${NEXT}` });
+  });
+
+  // OpenBao responds to a step-down before it is done, so the next reconcile may see the leader change.
+  test('does not ask a successor to step down that has taken over since the leader was read', async () => {
+    const kube = await upgrading();
+    const { openbao } = kube;
+    for (const name of ['bao-1', 'bao-2']) putMember(kube, name, ['new', NEXT]);
+    let wasRead = false;
+    openbao.intercept = ({ path }) => {
+      wasRead ||= path === 'sys/storage/raft/configuration';
+      if (wasRead && path === 'auth/token/revoke-self' && openbao.leader.settings.id === 'bao-0')
+        openbao.stepDownFor('bao-1');
+      return undefined;
+    };
+    await kube.reconcile('bao');
+    expect(upgraded(kube)?.message).toContain('bao-0 has to step down');
+    expect(openbao.writes).not.toContain('PUT sys/step-down');
+    expect(openbao.leader.settings.id).toBe('bao-1');
+    await kube.reconcile('bao');
+    expect(missing(kube)).toEqual(['bao-0']);
   });
 
   test.each<[string, (kube: OperatorFixture) => void, string]>([

@@ -4,6 +4,7 @@ import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { ClusterContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
 import { memberNames, volumeOf } from '../../model/names.ts';
+import { stepDown } from '../openbao/raft.ts';
 import {
   canLose,
   chooseMember,
@@ -78,7 +79,8 @@ async function chooseOrStepDown(ctx: ClusterContext, members: readonly Member[])
   if (first.member === undefined && [...lagging.values()].every(({ failure }) => !failure)) return first;
   const replication = await ctx.openbao.readReplication(lagging);
   const choice = chooseMember(members, replication);
-  if (choice.stepsDown) await ctx.openbao.withSession((send) => send('PUT', 'sys/step-down'));
+  const { stepsDown: leader } = choice;
+  if (leader !== undefined) await ctx.openbao.withSession((send) => stepDown(send, leader));
   // Certificates must be renewed even without a login. A leader steps down by itself when its pod is deleted.
   const { refusal: err } = replication;
   if (err)

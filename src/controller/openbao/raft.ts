@@ -28,6 +28,15 @@ export async function readPeers(send: Send): Promise<Peer[]> {
 }
 
 /**
+ * Has a member step down if it still leads. Its successor must not be asked: it may hand the leadership back, and after a step-down a member
+ * does not serve for ten seconds.
+ */
+export async function stepDown(send: Send, member: string): Promise<void> {
+  const leader = (await readPeers(send)).find((peer) => peer.leader);
+  if (leader?.node_id === member) await send('PUT', 'sys/step-down');
+}
+
+/**
  * Gives members their votes that were taken by a blue/green upgrade. OpenBao remembers by name who was demoted, also when that
  * member has left, and a restore brings the list back.
  */
