@@ -120,7 +120,13 @@ test('DRILL-18: a cluster that came back empty gets its data with the commands t
 
   await drill(terminal(), 'The cluster came back empty', {
     env: { backup },
-    verify: async () => expect(await asAdmin('bao read -field=value secret/precious')).toBe('newer'),
+    verify: async () => {
+      // The backup lets the rotation take the old seal key away, which restarts the member.
+      await space().until(OpenBaoClusters, 'bao', 'runs without the old seal key', ({ status }) =>
+        ['Rehearsing', 'Completed'].includes(status?.sealKeyRotation?.phase ?? ''),
+      );
+      expect(await asAdmin('bao read -field=value secret/precious')).toBe('newer');
+    },
   });
   await untilCondition(space(), 'bao', { type: 'PredecessorBackups', status: 'False' });
 }, 900_000);
