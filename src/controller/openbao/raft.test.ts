@@ -21,10 +21,12 @@ interface ShrinkCase {
   readonly silent?: number;
   /** The one that autopilot adds again. */
   readonly back?: string;
+  /** The one that leads once a member has left. */
+  readonly successor?: number;
 }
 
 /** Scales five members down to three, and returns the result. */
-async function shrink({ leader, silent, back }: ShrinkCase) {
+async function shrink({ leader, silent, back, successor = leader }: ShrinkCase) {
   const asked: string[] = [];
   let servers = [0, 1, 2, 3, 4].map((ordinal) => ({
     ...{ node_id: `bao-${ordinal}`, leader: ordinal === leader, voter: ordinal !== silent },
@@ -32,7 +34,9 @@ async function shrink({ leader, silent, back }: ShrinkCase) {
   const send = (method: string, path: string, body: object = {}): Promise<unknown> => {
     if (method !== 'GET') asked.push([path, ...(Object.values(body) as string[])].join(' '));
     if ('server_id' in body)
-      servers = servers.filter(({ node_id: id }) => id !== body.server_id || id === back);
+      servers = servers
+        .filter(({ node_id: id }) => id !== body.server_id || id === back)
+        .map((server) => ({ ...server, leader: server.node_id === `bao-${successor}` }));
     return Promise.resolve({ data: { config: { servers } } });
   };
   return { waits: await removePeers(send, names, 3, () => Promise.resolve()), asked };
@@ -54,6 +58,12 @@ test('one that leads steps down when no other leaving member can succeed it', as
   expect(await shrink({ leader: 4 })).toEqual({
     waits,
     asked: ['sys/storage/raft/remove-peer bao-3', 'sys/step-down'],
+  });
+});
+
+test('one that stays and has taken over meanwhile does not step down', async () => {
+  expect(await shrink({ leader: 4, successor: 1 })).toMatchObject({
+    asked: ['sys/storage/raft/remove-peer bao-3'],
   });
 });
 

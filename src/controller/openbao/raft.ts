@@ -128,7 +128,7 @@ export async function removePeers(
   for (const { node_id: id } of leaving.filter((peer) => peer !== leader))
     await send('POST', 'sys/storage/raft/remove-peer', { server_id: id });
   if (leader !== undefined) {
-    await send('PUT', 'sys/step-down');
+    await stepDown(send, leader.node_id);
     return `${leader.node_id} to step down as leader`;
   }
   await wait(AUTOPILOT);
