@@ -97,7 +97,7 @@ archive: $(PACKAGES) ## Packs the programs with their Node, and prints the path;
 	@node scripts/release/archives.ts "$$PLATFORM"
 release: $(PACKAGES) ## Builds a candidate into release/; REGISTRY=ghcr.io/example publishes it, after its conformance
 	node scripts/release.ts $(if $(filter undefined,$(origin REGISTRY)),,"$$REGISTRY")
-release-version: $(PACKAGES) ## Prints the version, and fails unless TAG=v0.3.0 names it
+release-version: $(PACKAGES) ## Prints the version, and fails unless TAG=v0.4.0 names it
 	@node scripts/tagged-version.ts "$$TAG"
 docs: $(PACKAGES) ## Makes reference pages and CRDs from the code
 	node scripts/docs.ts

@@ -2,6 +2,7 @@ import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
+import { isOlder } from '../../src/base/version.ts';
 import { RELEASES } from '../../scripts/release/earlier-releases.ts';
 import { ReleasedSource } from '../../scripts/release/earlier-source.ts';
 import { run } from '../../scripts/run.ts';
@@ -116,7 +117,8 @@ test.each(RELEASES)(
     await using source = await ReleasedSource.of(release, 'chart', 'Chart.yaml');
     const released = join(source.folder, 'chart');
     const old = await installCrd(released);
-    expect(old).not.toBe(DEFAULT_OPENBAO_VERSION);
+    // 0.3.0 brought today's default.
+    expect(old !== DEFAULT_OPENBAO_VERSION).toBe(isOlder(release.version, '0.3.0'));
     const applied = async (): Promise<string> => {
       await apply('by-client');
       await apply('by-server', '--server-side');

@@ -9,6 +9,7 @@ import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { runExecutor, targetEnv, type Run } from './program.ts';
 
+const RELEASED = join(import.meta.dirname, '../released');
 const FOLDER = 'clusters/one/vault/bao';
 
 /** The backups of each release. `pruned` is what the release itself planned to delete, by the numbers of the backups. */
@@ -30,21 +31,47 @@ const STORES = [
 ];
 
 /** Reads a secret as a user of the data, whom the server knows since it was restored. */
-async function greetingOf(openbao: OpenBaoServer, password: string): Promise<unknown> {
+async function greetingOf(
+  openbao: OpenBaoServer,
+  password: string,
+  path = 'secret/greeting',
+): Promise<unknown> {
   const response = await openbao.sendToLeader('auth/userpass/login/reader', {
     method: 'POST',
     body: { password },
   });
   const { auth } = JSON.parse(response.body.toString()) as { auth: { client_token: string } };
-  const secret = await openbao.sendToLeader('secret/greeting', {
+  const secret = await openbao.sendToLeader(path, {
     headers: { 'x-vault-token': auth.client_token },
   });
-  return (JSON.parse(secret.body.toString()) as { data: { value: string } }).data.value;
+  return (JSON.parse(secret.body.toString()) as { data: unknown }).data;
+}
+
+/** The oldest first. */
+function keysOf(commit: string): string[] {
+  return readdirSync(join(RELEASED, commit, 'store', FOLDER))
+    .filter((name) => name.endsWith('.snap'))
+    .sort()
+    .map((name) => `${FOLDER}/${name}`);
+}
+
+/** Starts a fresh server with the seal key of a release's backups. */
+async function serverFor(commit: string): Promise<OpenBaoServer> {
+  const sealKey = await readFile(join(RELEASED, commit, 'seal-key.txt'), 'utf8');
+  return OpenBaoServer.start({ sealKey: sealKey.trim() });
+}
+
+/** The path and type of each value in some JSON. */
+function fieldsOf(value: unknown, path = ''): string[] {
+  if (typeof value !== 'object' || value === null) return [`${path}: ${typeof value}`];
+  return Object.entries(value).flatMap(([name, inner]) =>
+    fieldsOf(inner, Array.isArray(value) ? `${path}[]` : `${path}.${name}`),
+  );
 }
 
 async function copyStore(commit: string, name = 'store'): Promise<Folder> {
   const folder = await Folder.start();
-  await cp(join(import.meta.dirname, '../released', commit, name), folder.address, { recursive: true });
+  await cp(join(RELEASED, commit, name), folder.address, { recursive: true });
   return folder;
 }
 
@@ -59,13 +86,7 @@ function runIn(
 }
 
 describe.each(STORES)('release $commit', ({ commit, openbao, password, kinds, pruned }) => {
-  const released = join(import.meta.dirname, '../released', commit);
-
-  /** The oldest first. */
-  const keys = readdirSync(join(released, 'store', FOLDER))
-    .filter((name) => name.endsWith('.snap'))
-    .sort()
-    .map((name) => `${FOLDER}/${name}`);
+  const keys = keysOf(commit);
 
   const store = shared(() => copyStore(commit));
 
@@ -88,14 +109,13 @@ describe.each(STORES)('release $commit', ({ commit, openbao, password, kinds, pr
     `backup %i is verified, and restored into a fresh OpenBao${needsForce ? ', which is older, only with --force' : ''}`,
     async (number, key) => {
       expect(await run(['verify', key])).toMatchObject({ exitCode: 0, report: { verified: { key } } });
-      const sealKey = (await readFile(join(released, 'seal-key.txt'), 'utf8')).trim();
-      await using fresh = await OpenBaoServer.start({ sealKey });
+      await using fresh = await serverFor(commit);
       const access = { BAO_ADDR: fresh.addresses.join(), BAO_TOKEN: await fresh.adminToken() };
       const first = await run(['restore', key], access);
       expect(first.report?.failure).toEqual(needsForce ? expect.objectContaining(refusal) : undefined);
       const restore = needsForce ? await run(['restore', key, '--force'], access) : first;
       expect(restore).toMatchObject({ exitCode: 0, report: { restored: { key } } });
-      expect(await greetingOf(fresh, password)).toBe(`number ${number}`);
+      expect(await greetingOf(fresh, password)).toMatchObject({ value: `number ${number}` });
     },
   );
 
@@ -138,3 +158,51 @@ describe.each(['store', 'copy'])(
     });
   },
 );
+
+describe('the store of release 8ef6ae12, with a record, an acceptance and an open break', () => {
+  const commit = '8ef6ae12';
+  const store = shared(() => copyStore(commit));
+  const [beforeAccepted, accepted, withEngine, live = '', discarded] = keysOf(commit);
+  const prune = ['prune', '--dry-run', '--max-count=1'];
+
+  test.each([['list'], ['verify', 'latest'], prune])(
+    'the JSON of %s has every field that it had',
+    async (...args) => {
+      const released = await readFile(join(RELEASED, commit, `output/${args[0]}.json`), 'utf8');
+      const { stdout } = await runIn(store(), [...args, '--output=json']);
+      const current = new Set(fieldsOf(JSON.parse(stdout)));
+      expect(fieldsOf(JSON.parse(released)).filter((field) => !current.has(field))).toEqual([]);
+    },
+  );
+
+  test('each backup is verified', async () => {
+    const { exitCode, stdout } = await runIn(store(), ['verify', '--all', '--output=json']);
+    expect([exitCode, keysOf(commit).filter((key) => stdout.includes(key)).length]).toEqual([0, 5]);
+  });
+
+  test('the newest backup is known to have discarded data', async () => {
+    const { report } = await runIn(store(), ['verify', 'latest']);
+    expect(report?.verified).toMatchObject({ key: discarded, discarded: { restored: live } });
+  });
+
+  test('retention gives up the accepted loss, and keeps the last backup before the other', async () => {
+    const { stdout } = await runIn(store(), [...prune, '--output=json']);
+    expect(JSON.parse(stdout)).toMatchObject({
+      held: { reason: 'EntriesLost', lastGood: withEngine },
+      keep: [withEngine, live, discarded].map((key) => ({ key })),
+      delete: [beforeAccepted, accepted].map((key) => ({ key })),
+    });
+  });
+
+  test('latest is refused, and the backup with the live data is restored by its name', async () => {
+    await using untouched = await copyStore(commit);
+    await using fresh = await serverFor(commit);
+    const access = { BAO_ADDR: fresh.addresses.join(), BAO_TOKEN: await fresh.adminToken() };
+    expect(await runIn(untouched, ['restore', 'latest'], access)).toMatchObject({ exitCode: 2 });
+    // The server may be older than the one that made the backup.
+    expect(await runIn(untouched, ['restore', live, '--force'], access)).toMatchObject({ exitCode: 0 });
+    expect(await greetingOf(fresh, 'only-for-tests', 'secret/data/greeting')).toMatchObject({
+      data: { value: 'number 4' },
+    });
+  });
+});

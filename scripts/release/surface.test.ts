@@ -5,15 +5,10 @@ import { breaksIn, readSurface } from './surface.ts';
 
 const RELEASED = join(import.meta.dirname, '../../integration/released/surface.txt');
 
-/** Unknown fields here were admitted, and then Kubernetes refused the pods. All fields that it knows are declared. */
-const NEVER_WORKED = ['backup.resources', 'backup.rehearsal.resources', 'resources', 'tolerations.[]'].map(
-  (field) => `OpenBaoCluster/v1alpha1.spec.${field}.* is gone`,
-);
-
 test('everything that was released still exists, and accepts the same values', async () => {
   const released = (await readFile(RELEASED, 'utf8')).trimEnd().split('\n');
   expect(released.length).toBeGreaterThan(1_500);
-  expect(breaksIn(released, await readSurface())).toEqual(NEVER_WORKED);
+  expect(breaksIn(released, await readSurface())).toEqual([]);
 });
 
 test.each([
@@ -24,6 +19,7 @@ test.each([
   ['a field that has to be given', 'a.b: string', 'a.b: string, required', 'a.b has become required'],
   ['a new one of that kind', 'a: object', 'a: object\na.b: string, required', 'a.b has become required'],
   ['a flag that a command has lost', 'a list --b: value', 'a verify --b: value', 'a list --b is gone'],
+  ['a column that has moved', 'column A: 9', 'column A: 10', 'column A was 9, and is 10'],
   ['another variable of a flag', '--a: A', '--a: B', '--a was A, and is B'],
 ])('%s breaks what users have', (_what, released, current, message) => {
   expect(breaksIn(released.split('\n'), current.split('\n'))).toEqual([message]);

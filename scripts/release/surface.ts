@@ -33,6 +33,7 @@ export interface Crd {
     };
     readonly versions: readonly {
       readonly name: string;
+      readonly additionalPrinterColumns?: readonly { readonly name: string; readonly priority?: number }[];
       readonly schema: { readonly openAPIV3Schema: Schema };
     }[];
   };
@@ -49,7 +50,7 @@ interface Place {
 const REQUIRED = ', required';
 
 /**
- * A line for everything that a release promises: fields and their types, names of kinds, values of the chart, commands, flags and
+ * A line for everything that a release promises: fields and their types, names and columns of kinds, values of the chart, commands, flags and
  * variables, exit codes, conditions with their reasons, events, metrics with their labels, alerts.
  */
 export async function readSurface(): Promise<string[]> {
@@ -87,8 +88,18 @@ export function surfaceOfCrd({ spec: { names, versions } }: Crd): string[] {
   const { kind, plural, shortNames = [] } = names;
   return [
     ...[plural, ...shortNames].map((name) => `kubectl get ${name}: ${kind}`),
+    ...versions.flatMap((version) => columnsOf(plural, version)),
     ...versions.flatMap(({ name, schema }) => placesIn(`${kind}/${name}`, schema.openAPIV3Schema)),
   ];
+}
+
+/** Scripts read columns by their positions. The first is the name. */
+function columnsOf(plural: string, version: Crd['spec']['versions'][number]): string[] {
+  const wide = version.additionalPrinterColumns ?? [];
+  const tables = { [plural]: wide.filter(({ priority = 0 }) => priority === 0), [`${plural} -o wide`]: wide };
+  return Object.entries(tables).flatMap(([table, columns]) =>
+    columns.map(({ name }, index) => `column ${name} of kubectl get ${table}: ${index + 2}`),
+  );
 }
 
 /** What is missing or more restrictive in the current surface than in the released one. */

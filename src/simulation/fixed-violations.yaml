@@ -1028,7 +1028,7 @@
       - { do: recover }
       - { do: write, engine: apps, count: 12 }
       - { do: listingEndsEarly }
-      - { do: pinExecutor, release: 3 }
+      - { do: pinExecutor, release: -1 }
       - { do: weeks, count: 5 }
       - { do: backUp }
       - { do: copy, diesAfter: 2 }

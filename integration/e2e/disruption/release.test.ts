@@ -5,6 +5,7 @@ import { surfaceOfCrd, type Crd } from '../../../scripts/release/surface.ts';
 import { run } from '../../../scripts/run.ts';
 import { crdOf } from '../../../src/api/crd.ts';
 import { KINDS } from '../../../src/api/kinds.ts';
+import { isOlder } from '../../../src/base/version.ts';
 import { CronJob, Job, Pod } from '../../../src/kube/kinds.ts';
 import { RELEASES } from '../../../scripts/release/earlier-releases.ts';
 import { send } from '../../servers/http.ts';
@@ -108,7 +109,7 @@ describe.each(RELEASES)('clusters of release $version ($commit)', (release) => {
     const first = await backUp('first');
     const before = { members: await members(), metrics: await metrics() };
     expect(before.members).toHaveLength(4);
-    expect(await ownersOfData()).toContain('StatefulSet');
+    expect(await ownersOfData()).toMatch(isOlder(release.version, '0.3.0') ? /StatefulSet/ : /^$/);
     expect(before.metrics.join()).toContain('openbao_backup_last_success_timestamp_seconds');
 
     await installOperator();
