@@ -1,6 +1,7 @@
 # Every program comes from node_modules, the pinned Node too: a clone needs make and any npm.
 export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
-PACKAGES := node_modules/.package-lock.json
+# With the default shell, the make of macOS starts simple commands itself, and looks for them on the old PATH.
+SHELL := bash
 # Node with the chart's default OpenBao where a registry responds, unless OPENBAO_IMAGE names another.
 WITH_OPENBAO := node --import ./scripts/default-openbao.ts
 # What `make e2e` runs.
@@ -11,99 +12,102 @@ selected = --long="$${LONG:-$(1)}" --files="$$FILES"
 .DEFAULT_GOAL := help
 .PHONY: help
 help: ## Lists these targets
-	@sed -En 's/^([a-z0-9-]+):[^#]*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand --tabs=22
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-16s%s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-$(PACKAGES): package-lock.json
-	@npm ci >&2
+.PHONY: packages
+packages: node_modules/.package-lock.json
+	@scripts/link-node.sh
+node_modules/.package-lock.json: package-lock.json
+	@npm ci --include=dev --include=optional >&2
 	@touch $@
 
 .PHONY: changed check lint-workflows unit integration test e2e e2e-nodes long-files
-changed: $(PACKAGES) ## Before a commit: types, lint, format and the tests without servers, for what differs from SINCE=HEAD
+changed: packages ## Before a commit: types, lint, format and the tests without servers, for what differs from SINCE=HEAD
 	@node scripts/changed.ts --since="$${SINCE:-HEAD}" --long="$${LONG:-all}"
-check: $(PACKAGES) ## Types, lint and format
+check: packages ## Types, lint and format
 	npm run check
-lint-workflows: $(PACKAGES) ## Checks the GitHub workflows with actionlint
+lint-workflows: packages ## Checks the GitHub workflows with actionlint
 	node scripts/lint-workflows.ts
-unit: $(PACKAGES) ## Unit tests, with coverage
+unit: packages ## Unit tests, with coverage
 	node scripts/run-tests.ts unit $(call selected,all)
-integration: $(PACKAGES) ## Integration tests against real servers
+integration: packages ## Integration tests against real servers
 	$(WITH_OPENBAO) scripts/requirements.ts test
 	$(WITH_OPENBAO) scripts/run-tests.ts integration $(call selected,all)
-test: $(PACKAGES) ## Unit tests, simulation and integration tests without the long files; LONG=all adds them, FILES=executor/copy picks
+test: packages ## Unit tests, simulation and integration tests without the long files; LONG=all adds them, FILES=executor/copy picks
 	$(WITH_OPENBAO) scripts/requirements.ts test
 	$(WITH_OPENBAO) scripts/run-tests.ts unit simulation integration $(call selected,none)
-e2e: $(PACKAGES) ## End-to-end tests in a Kubernetes cluster; SHARD=1/4 runs a quarter, KEEP=1 leaves what they made
+e2e: packages ## End-to-end tests in a Kubernetes cluster; SHARD=1/4 runs a quarter, KEEP=1 leaves what they made
 	$(WITH_OPENBAO) scripts/requirements.ts e2e
 	$(WITH_OPENBAO) scripts/run-tests.ts $(TIERS) --shard "$$SHARD" $(call selected,all)
-e2e-nodes: $(PACKAGES) ## End-to-end tests in which nodes die, are cut off and are drained, in a cluster with three workers
+e2e-nodes: packages ## End-to-end tests in which nodes die, are cut off and are drained, in a cluster with three workers
 	$(WITH_OPENBAO) scripts/requirements.ts e2e
 	$(WITH_OPENBAO) scripts/run-tests.ts nodes $(call selected,all)
-long-files: $(PACKAGES) ## Lists the long test files of today's turn; LONG=1 to 4, or all, those of others
+long-files: packages ## Lists the long test files of today's turn; LONG=1 to 4, or all, those of others
 	@node scripts/long-files.ts "$${LONG:-today}"
 
 .PHONY: simulation simulate oracles
-simulation: $(PACKAGES) ## The simulation's fixed seeds, and each case that has ever failed
+simulation: packages ## The simulation's fixed seeds, and each case that has ever failed
 	node scripts/run-tests.ts simulation $(call selected,all)
-simulate: $(PACKAGES) ## Looks for faults in simulated histories: SEED=1 DURATION=10m; REPLAY=… plays one again
+simulate: packages ## Looks for faults in simulated histories: SEED=1 DURATION=10m; REPLAY=… plays one again
 	@node scripts/simulate.ts --seed="$$SEED" --duration="$$DURATION" --shrink="$$SHRINK" --histories="$$HISTORIES" --site="$$SITE" --replay="$$REPLAY" --verbose="$$VERBOSE"
-oracles: $(PACKAGES) ## Property tests with fresh seeds, for ORACLE_SECONDS=30 each
+oracles: packages ## Property tests with fresh seeds, for ORACLE_SECONDS=30 each
 	ORACLE_SECONDS=$${ORACLE_SECONDS:-30} node scripts/run-tests.ts unit --files="$$(grep -rl --include='*.test.ts' 'forAll(' src | grep -v /testing/)"
 
 .PHONY: conformance
-conformance: $(PACKAGES) ## Runs all tests, and holds every promise to them; CHART=… VERSION=… gives a candidate its verdict
+conformance: packages ## Runs all tests, and holds every promise to them; CHART=… VERSION=… gives a candidate its verdict
 	$(WITH_OPENBAO) scripts/requirements.ts e2e
 	$(WITH_OPENBAO) scripts/conformance.ts --chart '$(CHART)' --version '$(VERSION)'
 
 .PHONY: responses
-responses: $(PACKAGES) ## Records the responses of an OpenBao for unit tests: OPENBAO_IMAGE=openbao/openbao:2.6.2
+responses: packages ## Records the responses of an OpenBao for unit tests: OPENBAO_IMAGE=openbao/openbao:2.6.2
 	node integration/responses/record.ts --source '$(SOURCE)'
 
 .PHONY: demo quickstart bench bench-scale
-demo: $(PACKAGES) ## In Kubernetes: installs a cluster, backs it up, loses it, and brings it back
+demo: packages ## In Kubernetes: installs a cluster, backs it up, loses it, and brings it back
 	$(WITH_OPENBAO) scripts/demo.ts
-quickstart: $(PACKAGES) ## Backs up a real OpenBao, and restores the backup into a fresh one
+quickstart: packages ## Backs up a real OpenBao, and restores the backup into a fresh one
 	$(WITH_OPENBAO) integration/quickstart.ts
 bench: images ## Measures backups against curl reading the same snapshot
 	$(WITH_OPENBAO) integration/bench/bench.ts
-bench-scale: $(PACKAGES) ## Measures one operator with 400 clusters in 200 namespaces
+bench-scale: packages ## Measures one operator with 400 clusters in 200 namespaces
 	$(WITH_OPENBAO) integration/bench/scale.ts
 
 .PHONY: images nightly-image engine engine-stop
-images: $(PACKAGES) ## Pulls or builds the images of the test servers
+images: packages ## Pulls or builds the images of the test servers
 	$(WITH_OPENBAO) scripts/images.ts
-nightly-image: $(PACKAGES) ## Prints the image of OpenBao's latest nightly build
+nightly-image: packages ## Prints the image of OpenBao's latest nightly build
 	@node scripts/nightly-image.ts
-engine: $(PACKAGES) ## Finds a Docker engine, and says how to use it
+engine: packages ## Finds a Docker engine, and says how to use it
 	@node scripts/engine.ts start
-engine-stop: $(PACKAGES) ## Ends the private engine of scripts/fallback, if one runs
+engine-stop: packages ## Ends the private engine of scripts/fallback, if one runs
 	@node scripts/engine.ts stop
 
 .PHONY: kind-up kind-down kind-status kind-plan
-kind-up: $(PACKAGES) ## Creates a Kubernetes cluster, with kubectl and helm, and says how to use it; NODES=3 one with three workers
+kind-up: packages ## Creates a Kubernetes cluster, with kubectl and helm, and says how to use it; NODES=3 one with three workers
 	@$(WITH_OPENBAO) scripts/kind.ts up
-kind-down: $(PACKAGES) ## Removes that cluster; what it was made of stays
+kind-down: packages ## Removes that cluster; what it was made of stays
 	@node scripts/kind.ts down
-kind-status: $(PACKAGES) ## Shows the cluster's node and pods
+kind-status: packages ## Shows the cluster's node and pods
 	@$(WITH_OPENBAO) scripts/kind.ts status
-kind-plan: $(PACKAGES) ## Says what kind-up would pull, build and create, and why
+kind-plan: packages ## Says what kind-up would pull, build and create, and why
 	@$(WITH_OPENBAO) scripts/kind.ts up --plan
 
 .PHONY: app-images bundle archive docs release release-version
-app-images: $(PACKAGES) ## Builds the images of the operator and the backup executor
+app-images: packages ## Builds the images of the operator and the backup executor
 	node scripts/app-images.ts
-bundle: $(PACKAGES) ## Bundles each program into dist/, with its Node
+bundle: packages ## Bundles each program into dist/, with its Node
 	node scripts/bundle.ts
-archive: $(PACKAGES) ## Packs the programs with their Node, and prints the path; PLATFORM=linux-arm64 for another machine
+archive: packages ## Packs the programs with their Node, and prints the path; PLATFORM=linux-arm64 for another machine
 	@node scripts/release/archives.ts "$$PLATFORM"
-release: $(PACKAGES) ## Builds a candidate into release/; REGISTRY=ghcr.io/example publishes it, after its conformance
+release: packages ## Builds a candidate into release/; REGISTRY=ghcr.io/example publishes it, after its conformance
 	node scripts/release.ts $(if $(filter undefined,$(origin REGISTRY)),,"$$REGISTRY")
-release-version: $(PACKAGES) ## Prints the version, and fails unless TAG=v0.4.0 names it
+release-version: packages ## Prints the version, and fails unless TAG=v0.4.0 names it
 	@node scripts/tagged-version.ts "$$TAG"
-docs: $(PACKAGES) ## Makes reference pages and CRDs from the code
+docs: packages ## Makes reference pages and CRDs from the code
 	node scripts/docs.ts
 
 .PHONY: clean clean-cache
-clean: $(PACKAGES) ## Removes what tests have left, dist/ and the private engine's processes
+clean: packages ## Removes what tests have left, dist/ and the private engine's processes
 	node scripts/clean.ts
-clean-cache: $(PACKAGES) ## Does that, and removes what is kept for later runs and other clones
+clean-cache: packages ## Does that, and removes what is kept for later runs and other clones
 	node scripts/clean.ts --cache

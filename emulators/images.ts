@@ -23,7 +23,8 @@ export const IMAGES = {
   // The oldest Kubernetes that the chart supports, and the newest one that conda-forge has.
   oldestApiServer: 'registry.k8s.io/kube-apiserver:v1.30.3',
   newestApiServer: 'registry.k8s.io/kube-apiserver:v1.34.3',
-  etcd: 'quay.io/coreos/etcd:v3.4.16',
+  // Before 3.5, arm64 has a tag of its own.
+  etcd: 'quay.io/coreos/etcd:v3.4.16'.concat(process.arch === 'arm64' ? '-arm64' : ''),
   kindNode: 'kindest/node:v1.34.3',
 } as const;
 

@@ -1,4 +1,5 @@
-import { readdir } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, readdir } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { run } from './run.ts';
 
@@ -24,17 +25,19 @@ export async function aptInstall(packages: readonly string[], at: At): Promise<v
 }
 
 /**
- * Downloads a package of Debian or Ubuntu and installs nothing. Root is needed only on a machine that has no lists of packages yet.
+ * Unpacks a package of Debian or Ubuntu into a folder. That installs nothing, and needs no root.
  * @param at is given each line of output
- * @returns the path of the package
  */
-export async function aptDownload(name: string, folder: string, at: At): Promise<string> {
-  const download = (): Promise<string> => apt(['download', name], at, folder);
+export async function aptExtract(name: string, folder: string, at: At): Promise<void> {
+  await using scratch = await mkdtempDisposable(join(tmpdir(), 'apt-'));
   try {
-    // The lists may be missing, or so old that their version is no longer there.
-    await download().catch(async () => {
-      await apt(['update'], at);
-      await download();
+    await apt(['download', name], at, scratch.path).catch(async () => {
+      // The machine's lists of packages may be missing or outdated, and only root can update them.
+      const lists = join(scratch.path, 'lists');
+      await mkdir(join(lists, 'partial'), { recursive: true });
+      const own = [`--option=Dir::State::Lists=${lists}`, `--option=Dir::Cache=${scratch.path}`];
+      await apt([...own, 'update'], at);
+      await apt([...own, 'download', name], at, scratch.path);
     });
   } catch (cause) {
     throw new Error(
@@ -44,9 +47,9 @@ export async function aptDownload(name: string, folder: string, at: At): Promise
       },
     );
   }
-  const file = (await readdir(folder)).find((entry) => entry.endsWith('.deb'));
-  if (file === undefined) throw new Error(`apt-get download ${name} left no package in ${folder}`);
-  return join(folder, file);
+  const file = (await readdir(scratch.path)).find((entry) => entry.endsWith('.deb'));
+  if (file === undefined) throw new Error(`apt-get download ${name} left no package`);
+  await run('dpkg', ['--extract', join(scratch.path, file), folder]);
 }
 
 function apt(args: readonly string[], at: At, cwd?: string): Promise<string> {

@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 /** The entries of the cache. Nothing else is deleted, since the configured folder may contain other files. */
-const PARTS = ['bin', 'clusters', 'crane', 'engine', 'prometheus'];
+const PARTS = ['bin', 'clusters', 'crane', 'engine', 'prometheus', 'promtool'];
 
 /** The cache folder, shared by all clones. It contains, for example, the private engine and its images. */
 export function cacheFolder(env: NodeJS.ProcessEnv = process.env): string {

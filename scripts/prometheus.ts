@@ -1,9 +1,9 @@
-import { rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { aptDownload } from './apt.ts';
+import { aptExtract } from './apt.ts';
 import { cacheFolder, fillOnce } from './cache.ts';
 import { step } from './progress.ts';
-import { run, succeeds } from './run.ts';
+import { succeeds } from './run.ts';
 
 /** Prometheus, and the program that tests its rules. */
 export interface Prometheus {
@@ -12,26 +12,27 @@ export interface Prometheus {
 }
 
 /**
- * Finds Prometheus on the PATH, or takes it out of the package of Debian or Ubuntu. Installing that would start a service
+ * Finds Prometheus on the PATH, or takes it out of the packages of Debian or Ubuntu. Installing those would start a service
  * on this machine, and need root.
  * @throws {Error} naming what is missing
  */
 export async function ensurePrometheus(): Promise<Prometheus> {
   if (await isInstalled()) return { prometheus: 'prometheus', promtool: 'promtool' };
-  const folder = join(cacheFolder(), 'prometheus');
-  await fillOnce(folder, (scratch) =>
-    step('Get Prometheus', async (at) => {
-      const file = await aptDownload('prometheus', scratch, at);
-      await run('dpkg', ['--extract', file, scratch]);
-      await rm(file);
-    }),
-  );
-  return { prometheus: join(folder, 'usr/bin/prometheus'), promtool: join(folder, 'usr/bin/promtool') };
+  const prometheus = await fromPackage('prometheus');
+  const beside = join(prometheus, '../promtool');
+  // Since Debian 13 it is a package of its own.
+  return { prometheus, promtool: existsSync(beside) ? beside : await fromPackage('promtool') };
 }
 
 /** Whether {@link ensurePrometheus} has a way to get it. */
 export async function isPrometheusAvailable(): Promise<boolean> {
   return (await isInstalled()) || succeeds('apt-get', '--version');
+}
+
+async function fromPackage(name: keyof Prometheus): Promise<string> {
+  const folder = join(cacheFolder(), name);
+  await fillOnce(folder, (scratch) => step(`Get ${name}`, (at) => aptExtract(name, scratch, at)));
+  return join(folder, 'usr/bin', name);
 }
 
 async function isInstalled(): Promise<boolean> {

@@ -4,11 +4,15 @@ import { ensureEngine } from './engine.ts';
 import { JOBS } from './images/jobs.ts';
 import { missingFor, requireAll } from './images/requirements.ts';
 import { surveyImages } from './images/survey.ts';
-import { isPrometheusAvailable } from './prometheus.ts';
+import { ensurePrometheus, isPrometheusAvailable } from './prometheus.ts';
+import { run } from './run.ts';
 import { script } from './script.ts';
+import { ensureTool } from './tools.ts';
 
 /** @throws with all that is missing, and the fix for each */
 export async function checkRequirements(job: keyof typeof JOBS): Promise<void> {
+  if (process.platform !== 'linux')
+    requireAll([`make ${job} needs Linux, and this is ${process.platform}. Run it in a virtual machine.`]);
   const { images, tools } = JOBS[job];
   const missing = await ensureEngine().then(
     (): string[] => [],
@@ -23,6 +27,26 @@ export async function checkRequirements(job: keyof typeof JOBS): Promise<void> {
   }
   if (job === 'e2e') missing.push(...(await versionProblems()));
   requireAll(missing);
+  requireAll(await brokenPrograms(job));
+}
+
+/** Fetches the programs of a job, and runs each: a package may lack one, or a library that it needs. */
+async function brokenPrograms(job: keyof typeof JOBS): Promise<string[]> {
+  const commands = new Map<string, string>();
+  for (const tool of JOBS[job].tools) commands.set(await ensureTool(tool), 'version');
+  if (job !== 'demo') {
+    const { prometheus, promtool } = await ensurePrometheus();
+    commands.set(prometheus, '--version').set(promtool, '--version');
+  }
+  const broken: string[] = [];
+  for (const [program, argument] of commands) {
+    await run(program, [argument]).catch((error: unknown) =>
+      broken.push(
+        `${program} was fetched, and does not run. After \`make clean-cache\` it is fetched again. ${messageOf(error)}`,
+      ),
+    );
+  }
+  return broken;
 }
 
 /** The module is loaded late, since it throws for a tag that is no version. */

@@ -29,6 +29,7 @@ import { isPublished } from '../../scripts/release/stand-ins.ts';
 import { run } from '../../scripts/run.ts';
 import { addTry, readTries } from '../../scripts/testing/journal.ts';
 import { ensureTool } from '../../scripts/tools.ts';
+import { withOldNode } from '../clone/old-node.ts';
 import { ExecutorHarness } from '../executor/harness.ts';
 import { Folder } from '../servers/folder.ts';
 import { LocalServer } from '../servers/local-server.ts';
@@ -285,13 +286,15 @@ test.each([
   ['the archive of the release', () => join(published().folder, `openbao-operator-programs-${version}.tgz`)],
   // It has the last commit, and not what has changed since.
   ['a Git URL', () => `git+file://${join(import.meta.dirname, '../..')}`],
-])('npm installs programs from %s that back up, list and restore', async (_name, source) => {
+])('npm 10 installs programs from %s that back up, list and restore', async (_name, source) => {
   await using prefix = await Folder.start();
-  await run('npm', ['install', '--global', `--prefix=${prefix.address}`, '--prefer-offline', source()], {
+  const env = await withOldNode();
+  await run('npm', ['install', '--global', `--prefix=${prefix.address}`, source()], {
     cwd: prefix.address,
+    env,
   });
   const installed = (name: string): string => join(prefix.address, 'bin', name);
-  expect(await run(installed('kubectl-openbao'), ['--version'])).toBe(version);
+  expect(await run(installed('kubectl-openbao'), ['--version'], { env })).toBe(version);
 
   const program = installed('backup-executor');
   await using openbao = await OpenBaoServer.start();

@@ -1,6 +1,8 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { IMAGES } from '../../emulators/images.ts';
+import { run } from '../../scripts/run.ts';
 import type { TargetInput } from '../../src/api/target.ts';
 import { newBucketName, type StoreServer } from './store-server.ts';
 
@@ -29,6 +31,14 @@ export class Folder implements StoreServer {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await rm(this.address, { recursive: true });
+    try {
+      await rm(this.address, { recursive: true });
+    } catch (error) {
+      if (!['EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+      // A container has written here as another user. Without root, only a container can delete that.
+      const options = ['--rm', '--pull=never', '--network=none', `--volume=${this.address}:/folder`];
+      await run('docker', ['run', ...options, IMAGES.debian, 'find', '/folder', '-mindepth', '1', '-delete']);
+      await rm(this.address, { recursive: true });
+    }
   }
 }

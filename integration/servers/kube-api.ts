@@ -101,6 +101,8 @@ async function startEtcd(parts: AsyncDisposableStack): Promise<string> {
   const started = await container(IMAGES.etcd, ETCD_PORT, { path: '/health', tls: false })
     .withEntrypoint(['/usr/local/bin/etcd'])
     .withCommand(['--data-dir=/data', `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`])
+    // Without it, etcd 3.4 refuses to start on arm64.
+    .withEnvironment({ ETCD_UNSUPPORTED_ARCH: 'arm64' })
     .withTmpFs({ '/data': 'rw' })
     .start();
   parts.defer(async () => {

@@ -24,7 +24,9 @@ const pinsIn = (path: string): string[] =>
     .sort();
 
 test('Renovate finds every published image with a version, except OpenBao', () => {
-  const others = Object.entries(IMAGES).flatMap(([key, image]) => (/openbao/i.test(key) ? [] : [image]));
+  const others = Object.entries(IMAGES).flatMap(([key, image]) =>
+    /openbao/i.test(key) ? [] : [image.replace(/-arm64$/, '')],
+  );
   expect(pinsIn('emulators/')).toEqual(others.filter((image) => /:v?\d/.test(image)).sort());
 });
 

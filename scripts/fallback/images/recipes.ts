@@ -33,7 +33,7 @@ export interface Recipe {
   readonly kindFiles?: string;
 }
 
-const tagOf = (key: ImageKey): string => IMAGES[key].replace(/.*:v?/, '');
+const tagOf = (key: ImageKey): string => IMAGES[key].replace(/.*:v?|-arm64$/g, '');
 
 /** OpenBao, which reports the version in its image's tag; undefined for versions that cannot be built. */
 function openbao(key: keyof typeof BUILDABLE_OPENBAO): Recipe | undefined {
