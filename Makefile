@@ -65,8 +65,8 @@ responses: packages ## Records the responses of an OpenBao for unit tests: OPENB
 .PHONY: demo quickstart bench bench-scale
 demo: packages ## In Kubernetes: installs a cluster, backs it up, loses it, and brings it back
 	$(WITH_OPENBAO) scripts/demo.ts
-quickstart: packages ## Backs up a real OpenBao, and restores the backup into a fresh one
-	$(WITH_OPENBAO) integration/quickstart.ts
+quickstart: packages ## Without a cluster: backs up a temporary server to a folder, deletes a secret, and gets it back
+	@node scripts/quickstart.ts
 bench: images ## Measures backups against curl reading the same snapshot
 	$(WITH_OPENBAO) integration/bench/bench.ts
 bench-scale: packages ## Measures one operator with 400 clusters in 200 namespaces

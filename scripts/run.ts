@@ -5,13 +5,16 @@ import { createInterface } from 'node:readline';
 /** How much of what a program wrote is shown when it fails. */
 const LINES_SHOWN = 40;
 
-const ENDING = ['SIGINT', 'SIGTERM'] as const;
+/** The signals that ask a script to end. */
+export const ENDING = ['SIGINT', 'SIGTERM'] as const;
 
 /** How {@link run} runs a program. */
 export interface RunOptions {
   readonly cwd?: string;
   /** Variables in addition to those of this process. */
   readonly env?: Readonly<Record<string, string>>;
+  /** Gives the program only the variables in `env`. */
+  readonly clearEnv?: boolean;
   /** Is given each line of output, of either kind, as it comes. */
   readonly onLine?: (line: string) => void;
   /** Ends the program when it is aborted. */
@@ -39,12 +42,12 @@ export class ProgramFailure extends Error {
 export async function run(
   program: string,
   args: readonly string[],
-  { env, onLine, ...options }: RunOptions = {},
+  { env, clearEnv, onLine, ...options }: RunOptions = {},
 ): Promise<string> {
   const child = spawn(program, args, {
     ...options,
     stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...process.env, ...env },
+    env: { ...(!clearEnv && process.env), ...env },
   });
   const output: string[] = [];
   const last: string[] = [];

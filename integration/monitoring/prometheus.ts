@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { stringify } from 'yaml';
 import { ensurePrometheus } from '../../scripts/prometheus.ts';
-import { freePort } from '../servers/free-port.ts';
+import { freePort } from '../../scripts/free-port.ts';
 import { until } from '../servers/until.ts';
 
 /** A series in a response: its labels, and its values with their times in seconds since 1970. */

@@ -10,7 +10,7 @@ import { SNAPSHOT_POLICY } from '../../src/model/backup-login.ts';
 import { copyProgram } from '../servers/program.ts';
 import { Authority, authority } from '../../src/base/testing/certificates.ts';
 import { ForwardProxy } from '../servers/forward-proxy.ts';
-import { freePort } from '../servers/free-port.ts';
+import { freePort } from '../../scripts/free-port.ts';
 import { send } from '../servers/http.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { jsonOf, stateOf } from '../servers/openbao-client.ts';

@@ -21,7 +21,10 @@ export interface Workplace {
 }
 
 /** Compiles a static program. */
-export async function compileGo(wanted: GoProgram, { pins, context, at }: Workplace): Promise<void> {
+export async function compileGo(
+  wanted: GoProgram,
+  { pins, context, at }: Omit<Workplace, 'scratch'>,
+): Promise<void> {
   const { program, source, variables = {}, optimized } = wanted;
   const texts = Object.entries(variables).map(([name, text]) => `-X ${name}=${text}`);
   const flags = ['-v', '-trimpath', '-buildvcs=false', `-ldflags=${['-s -w', ...texts].join(' ')}`];

@@ -33,13 +33,20 @@ export interface Recipe {
   readonly kindFiles?: string;
 }
 
-const tagOf = (key: ImageKey): string => IMAGES[key].replace(/.*:v?|-arm64$/g, '');
+const versionIn = (image: string): string => image.replace(/.*:v?|-arm64$/g, '');
+const tagOf = (key: ImageKey): string => versionIn(IMAGES[key]);
 
-/** OpenBao, which reports the version in its image's tag; undefined for versions that cannot be built. */
+/** Undefined for versions that cannot be built. */
 function openbao(key: keyof typeof BUILDABLE_OPENBAO): Recipe | undefined {
-  if (IMAGES[key] !== BUILDABLE_OPENBAO[key]) return undefined;
+  return IMAGES[key] === BUILDABLE_OPENBAO[key] ? openbaoFromSource(key) : undefined;
+}
+
+/** An OpenBao that can be built. It reports the version in its image's tag. */
+export function openbaoFromSource(
+  key: keyof typeof BUILDABLE_OPENBAO,
+): Recipe & { readonly go: readonly [GoProgram] } {
   const source = 'github.com/openbao/openbao';
-  const variables = { [`${source}/version.fullVersion`]: tagOf(key) };
+  const variables = { [`${source}/version.fullVersion`]: versionIn(BUILDABLE_OPENBAO[key]) };
   return {
     folder: 'openbao',
     bases: ['busybox'],
@@ -48,13 +55,16 @@ function openbao(key: keyof typeof BUILDABLE_OPENBAO): Recipe | undefined {
 }
 
 /** An image with one program of conda-forge, in the version of its tag. */
-function fromConda(key: 'vault' | 'seaweedfs', program: string): Recipe {
+function fromConda(key: 'vault' | 'seaweedfs', program: string): Recipe & { readonly conda: CondaPrograms } {
   return {
     folder: key,
     bases: ['debian', 'busybox'],
     conda: { packages: [`${key}=${tagOf(key)}`], programs: [program] },
   };
 }
+
+/** Vault, as conda-forge builds it. */
+export const VAULT_FROM_CONDA = fromConda('vault', 'vault');
 
 /** The API server of conda-forge, in the version of its tag. */
 function apiServer(key: 'oldestApiServer' | 'newestApiServer'): Recipe {
@@ -74,7 +84,7 @@ export const RECIPES: Readonly<Record<ImageKey, Recipe | undefined>> = {
   openbao: openbao('openbao'),
   // The same source, since the Go proxy has no later one: only the last step of the build is done again.
   nextOpenbao: openbao('nextOpenbao'),
-  vault: fromConda('vault', 'vault'),
+  vault: VAULT_FROM_CONDA,
   minio: { folder: 'minio', bases: ['debian'], tool: { name: 'minio', pins: TOOLS.minio } },
   seaweedfs: fromConda('seaweedfs', 'weed'),
   fakeGcsServer: {

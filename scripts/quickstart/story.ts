@@ -1,0 +1,35 @@
+import { SECRET, type Chapter } from '../demo/story.ts';
+import type { ServerName } from './find-server.ts';
+import { UNSEAL_KEYS } from './server.ts';
+
+const STORE = '--provider=file --bucket="$PWD/backups" --cluster=quickstart';
+const KEYS = `--unseal-keys-file=${UNSEAL_KEYS}`;
+
+/** From an empty server to the recovered secret, which the last command prints. */
+export function storyFor(server: ServerName, platform: NodeJS.Platform): Chapter[] {
+  const [check, bringBack]: [Chapter, Chapter] =
+    platform === 'linux'
+      ? [
+          [
+            'Rehearse a restore: a second server without a network opens the backup, and reads the secret',
+            `backup-executor rehearse ${STORE} ${KEYS} --secret=secret/greeting`,
+          ],
+          ['Recover what is missing', `backup-executor recover secret/ --recursive --yes ${STORE} ${KEYS}`],
+        ]
+      : [
+          ['Verify the stored backup (a rehearsal needs Linux)', `backup-executor verify ${STORE}`],
+          ['Restore the whole backup (recover needs Linux)', `backup-executor restore latest ${STORE}`],
+        ];
+  return [
+    [
+      'Write a secret',
+      `${server} secrets enable -path=secret kv`,
+      `${server} kv put secret/greeting value='${SECRET}'`,
+    ],
+    ['Back up into a folder', 'mkdir backups', `backup-executor backup ${STORE}`],
+    check,
+    ['Delete the secret', `${server} kv delete secret/greeting`, `! ${server} kv get secret/greeting`],
+    bringBack,
+    ['Read the secret', `${server} kv get -field=value secret/greeting`],
+  ];
+}
