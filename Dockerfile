@@ -1,4 +1,4 @@
-# The images of both programs. `make app-images` makes dist/ first, with Node and its CAs in it, and then these.
+# The images of both programs. scripts/app-images.ts makes a dist/ first, with Node and its CAs in it, and then these.
 # They contain no shell and no package manager: from the base come the C library, what it needs, and setpriv, which takes the network
 # from sandboxes.
 ARG BASE=debian:trixie-slim

@@ -92,7 +92,9 @@ kind-status: packages ## Shows the cluster's node and pods
 kind-plan: packages ## Says what kind-up would pull, build and create, and why
 	@$(WITH_OPENBAO) scripts/kind.ts up --plan
 
-.PHONY: app-images bundle archive docs release release-version
+.PHONY: push app-images bundle archive docs release release-version
+push: packages ## Pushes our two images, and prints the helm command: REGISTRY=registry.example.com/team PLATFORM=linux-amd64
+	@node scripts/push.ts "$$REGISTRY" "$$PLATFORM"
 app-images: packages ## Builds the images of the operator and the backup executor
 	node scripts/app-images.ts
 bundle: packages ## Bundles each program into dist/, with its Node

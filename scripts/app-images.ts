@@ -1,6 +1,8 @@
 /** Builds the images of our own programs from this checkout: `node scripts/app-images.ts`. */
+import { cp, mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { IMAGES, NATIVE_BASE } from '../emulators/images.ts';
+import { IMAGES, NATIVE_ARCHITECTURE } from '../emulators/images.ts';
 import packageJson from '../package.json' with { type: 'json' };
 import { bundle } from './bundle.ts';
 import { digestFiles } from './digest.ts';
@@ -37,13 +39,33 @@ const SOURCE_LABEL = 'openbao-operator.source';
 /** Builds both, unless they exist and match the source. Those of a release have to be on the engine. */
 export async function buildAppImages(): Promise<void> {
   if (RELEASE !== undefined) return requireReleaseImages();
-  const source = await digestFiles(ROOT, SOURCES);
-  if (await matchSource(source)) return;
-  await step('Bundle the programs', bundle);
-  const revision = await readRevision();
-  await buildImages(ROOT, APP_IMAGES, { version: packageJson.version, revision, source });
+  if (await matchSource(await sourceDigest())) return;
+  await buildFromCheckout(APP_IMAGES, NATIVE_ARCHITECTURE);
   // Remove the untagged images of earlier builds.
   await run('docker', ['image', 'prune', '--force', `--filter=label=${SOURCE_LABEL}`]);
+}
+
+/** A short digest of the files that the images are built from. */
+export function sourceDigest(): Promise<string> {
+  return digestFiles(ROOT, SOURCES);
+}
+
+/** Builds both from the files of this checkout, for Linux on a processor, whatever this machine is. */
+export async function buildFromCheckout(
+  images: AppImages,
+  architecture: Architecture,
+  signal?: AbortSignal,
+): Promise<void> {
+  const origin = {
+    version: packageJson.version,
+    revision: await readRevision(),
+    source: await sourceDigest(),
+  };
+  await using context = await mkdtempDisposable(join(tmpdir(), 'images-'));
+  for (const file of ['Dockerfile', 'LICENSE']) await cp(join(ROOT, file), join(context.path, file));
+  await step('Bundle the programs', () => bundle(join(context.path, 'dist'), `linux-${architecture}`));
+  signal?.throwIfAborted();
+  await buildImages(context.path, images, origin, architecture);
 }
 
 /** The labels of an image. */
@@ -61,22 +83,25 @@ const BASES = { amd64: 'debianAmd64', arm64: 'debianArm64' } as const;
 /** A processor that released images are for. */
 export type Architecture = keyof typeof BASES;
 
+/** All of them. */
+export const ARCHITECTURES = Object.keys(BASES) as readonly Architecture[];
+
 /**
  * Builds both by the Dockerfile of a folder, whose `dist/` has the programs.
- * @param architecture where it is not this machine's. The Dockerfile only copies, so nothing made for it runs here.
+ * @param architecture may differ from this machine's. The Dockerfile only copies, so nothing made for it runs here.
  */
 export async function buildImages(
   folder: string,
   images: AppImages,
   origin: Origin,
-  architecture?: Architecture,
+  architecture: Architecture = NATIVE_ARCHITECTURE,
 ): Promise<void> {
-  const base = architecture === undefined ? NATIVE_BASE : BASES[architecture];
+  const base = BASES[architecture];
   await ensureImages([base]);
   const { version, revision, source } = origin;
   const values = { BASE: IMAGES[base], VERSION: version, REVISION: revision };
   const args = Object.entries(values).map(([name, value]) => `--build-arg=${name}=${value}`);
-  if (architecture !== undefined) args.push(`--platform=linux/${architecture}`);
+  args.push('--force-rm', `--platform=linux/${architecture}`);
   if (source !== undefined) args.push(`--label=${SOURCE_LABEL}=${source}`);
   for (const [target, name] of Object.entries(images)) {
     await step(`Build ${name}`, (at) =>

@@ -1,10 +1,12 @@
 /** Bundles each program of src/main into dist/, with the Node that runs it: `node scripts/bundle.ts`. */
-import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join, relative } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { transform } from '@swc/core';
 import { build, type BuildOptions, type Metafile } from 'esbuild';
-import { pinnedNode } from './pinned-node.ts';
+import { CACHE_FOLDER } from './bundle/loader.ts';
+import { copyNode, pinnedNode } from './pinned-node.ts';
+import { hostPlatform, type Platform } from './platform.ts';
 import { run } from './run.ts';
 import { script } from './script.ts';
 
@@ -30,13 +32,18 @@ export interface BundledPackage {
 }
 
 /**
- * Makes `dist/` again.
+ * Makes `dist/` again, with the Node of a platform.
  * @returns the packages that are in it, each version once
  */
-export async function bundle(): Promise<BundledPackage[]> {
-  const metafile = await bundlePrograms(join(ROOT, 'dist'));
-  await cp(pinnedNode(), join(ROOT, 'dist/node'));
-  await writeCaBundle(join(ROOT, 'dist'));
+export async function bundle(
+  dist = join(ROOT, 'dist'),
+  platform: Platform = hostPlatform(),
+): Promise<BundledPackage[]> {
+  const metafile = await bundlePrograms(dist);
+  // Bytecode fits only the Node that has compiled it.
+  if (platform !== hostPlatform()) await rm(join(dist, 'chunks', CACHE_FOLDER), { recursive: true });
+  await copyNode(platform, ['bin/node'], dist);
+  await writeCaBundle(dist);
   return packagesIn(metafile);
 }
 

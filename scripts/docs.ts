@@ -84,7 +84,7 @@ function chartReadme(): string {
     'Runs [OpenBao](https://openbao.org) on Kubernetes, with automatic unsealing, upgrades, and backups to S3, Google Cloud Storage or ' +
       'Azure. Every backup is verified before it is stored, and restores can be rehearsed on a schedule.',
     '## Install',
-    '`CHART` is the `oci://` address, the package or the folder of this chart. With the folder, set `global.imageRegistry` to the registry with your images.',
+    '`CHART` is the `oci://` address, the package or the folder of this chart. With the folder, use the command that `make push` prints, which names your images.',
     `\`\`\`sh\n${installCommand()}\nhelm test openbao-operator --namespace openbao-system --logs\n\`\`\``,
     'Helm prints an OpenBaoCluster to paste, and the next command. `kubectl explain openbaocluster.spec` lists its fields. The manual is ' +
       'the folder `docs/` of the repository.',

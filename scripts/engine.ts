@@ -52,7 +52,8 @@ async function whyNoEngine(): Promise<string> {
   if (/permission denied/i.test(output)) {
     return 'You have no permission to use Docker. Run `sudo usermod --append --groups docker $USER`, and log in again.';
   }
-  return 'No Docker engine responds. Start it with `sudo systemctl start docker`, or check DOCKER_HOST and `docker context ls`.';
+  const start = process.platform === 'linux' ? 'it with `sudo systemctl start docker`' : 'Docker Desktop';
+  return `No Docker engine responds. Start ${start}, or check DOCKER_HOST and \`docker context ls\`.`;
 }
 
 async function startPrivateEngine(): Promise<Engine> {

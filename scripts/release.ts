@@ -12,6 +12,8 @@ import packageJson from '../package.json' with { type: 'json' };
 import { messageOf } from '../src/base/failure.ts';
 import { appImages, buildImages, type AppImages } from './app-images.ts';
 import { bundle } from './bundle.ts';
+import { requireRegistry } from './images/registry.ts';
+import { nodePackage } from './pinned-node.ts';
 import { step } from './progress.ts';
 import { packArchives, type ArchiveOptions } from './release/archives.ts';
 import { chartFile, fileDigests, readImageIds, writeCandidate } from './release/candidate.ts';
@@ -21,7 +23,6 @@ import { conformanceCommand, requireVerdict, VERDICT_FILE } from './release/gate
 import { installCommand, packageChart, pinImages, pushChart, renderManifests } from './release/helm.ts';
 import { pushImages } from './release/images.ts';
 import { billOfMaterials } from './release/materials.ts';
-import { nodePackage } from './release/node.ts';
 import { packPrograms } from './release/package.ts';
 import { JOURNAL_FILE } from './release/resume.ts';
 import { signFile, signPushed } from './release/sign.ts';
@@ -46,9 +47,11 @@ export async function buildCandidate(
   images: AppImages = appImages(`v${version}`),
   archives: ArchiveOptions = {},
 ): Promise<void> {
+  if (process.platform !== 'linux')
+    throw new Error('A release is built and tested on Linux. `make push` and `make archive` work here too.');
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder, { recursive: true });
-  const packages = await step('Bundle the programs', bundle);
+  const packages = await step('Bundle the programs', () => bundle());
   await packPrograms(folder);
   await packArchives(folder, packages, archives);
   await buildImages(ROOT, images, { version, revision: checkout.commit });
@@ -70,11 +73,7 @@ export async function buildCandidate(
  * @throws before anything is built, pushed or changed, unless the candidate has a verdict that allows it
  */
 export async function publish(folder: string, registry: string, checkout: Checkout): Promise<string[]> {
-  if (!/^[\w.-]+(:\d+)?(\/[a-z\d._-]+)*$/.test(registry)) {
-    throw new Error(
-      `REGISTRY is ${registry || 'empty'}, and has to be a host with a path, such as ghcr.io/example.`,
-    );
-  }
+  requireRegistry(registry);
   const candidate = await requireVerdict(folder, checkout, registry);
   await requireNewRelease(registry);
   const images = await pushImages(candidate, registry).catch(notPublished);

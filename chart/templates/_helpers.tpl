@@ -91,9 +91,14 @@ unless given, and empty for what has none.
 {{- toYaml $metadata -}}
 {{- end -}}
 
-{{/* A repository with the registry of all images before it. Takes (list root repository). Names of images have no https://. */}}
+{{/*
+A repository with the registry of all images before it, unless it begins with a host. Takes (list root repository). Names of images have
+no https://.
+*/}}
 {{- define "openbao-operator.repository" -}}
-{{- with (index . 0).Values.global.imageRegistry }}{{ regexReplaceAll "^https?://|/+$" . "" }}/{{ end }}{{ index . 1 }}
+{{- if not (regexMatch "^(localhost|[^/]*[.:A-Z][^/]*)/" (index . 1)) -}}
+{{- with (index . 0).Values.global.imageRegistry }}{{ regexReplaceAll "^https?://|/+$" . "" }}/{{ end -}}
+{{- end }}{{ index . 1 }}
 {{- end -}}
 
 {{/* One of our images. Takes (list root image); a digest takes precedence over the tag. */}}

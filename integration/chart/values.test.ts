@@ -165,3 +165,18 @@ describe('as a subchart', () => {
     await expect(renderAsSubchart(values)).rejects.toThrow(message);
   });
 });
+
+test.each([
+  ['team/name', 'mirror.example.com/team/name'],
+  ['my.name', 'mirror.example.com/my.name'],
+  ['team/my.group/name', 'mirror.example.com/team/my.group/name'],
+  ['quay.io/team/name', 'quay.io/team/name'],
+  ['registry:5000/name', 'registry:5000/name'],
+  ['localhost/name', 'localhost/name'],
+])('with global.imageRegistry, the repository %s has one registry: %s', async (repository, expected) => {
+  const values = ['image', 'executor.image', 'openbao.image'].map(
+    (each) => `--set=${each}.repository=${repository}`,
+  );
+  const text = await render('--set=global.imageRegistry=mirror.example.com', ...values);
+  expect(new Set(text.match(new RegExp(`[^\\s"]*${repository}`, 'g')))).toEqual(new Set([expected]));
+});

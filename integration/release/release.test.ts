@@ -1,5 +1,3 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { appendFile, cp, mkdir, readdir, readFile, rm, symlink } from 'node:fs/promises';
 import http from 'node:http';
 import { join } from 'node:path';
@@ -34,6 +32,7 @@ import { ExecutorHarness } from '../executor/harness.ts';
 import { Folder } from '../servers/folder.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
+import { crane, startRegistry } from '../servers/registry.ts';
 import { shared } from '../servers/shared.ts';
 
 const { version } = packageJson;
@@ -43,28 +42,6 @@ const CHECKOUT = { commit: '0'.repeat(40), clean: true };
 
 /** Names of their own: `make conformance` runs this file while the images of a real candidate are on the engine. */
 const CANDIDATE_IMAGES = appImages(`release-test-${process.pid}`);
-
-const crane = async (...args: string[]): Promise<string> => run(await ensureTool('crane'), args);
-
-/** Starts a registry on this machine, which lasts as long as `resources`, and returns its address. */
-async function startRegistry(folder: string, resources: AsyncDisposableStack): Promise<string> {
-  const options = ['--address=127.0.0.1:0', `--disk=${folder}`];
-  const server = spawn(await ensureTool('crane'), ['registry', 'serve', ...options], {
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
-  const ended = once(server, 'exit');
-  resources.defer(async () => {
-    server.kill();
-    await ended;
-  });
-  // Keep reading stderr: the registry logs each request there, and exits if it cannot.
-  return new Promise<string>((resolve) => {
-    server.stderr.on('data', (text) => {
-      const port = /serving on port (\d+)/.exec(String(text))?.[1];
-      if (port !== undefined) resolve(`localhost:${port}`);
-    });
-  });
-}
 
 const STAND_IN = { wanted: 'openbao/openbao:9.0.0', ran: 'openbao/openbao:1.2.3' };
 

@@ -30,6 +30,6 @@ test('no program, template or sample has the name of a local build', () => {
 });
 
 test('no command of the manual has such a name, or pulls the images of a list that has them', () => {
-  expect(COMMANDS).toContain('make app-images');
+  expect(COMMANDS).toContainEqual(expect.stringMatching(/^make push /));
   expect(COMMANDS.filter((line) => LOCAL_NAME.test(line) || /docker pull "?\$\{?\w/.test(line))).toEqual([]);
 });

@@ -78,3 +78,37 @@ export async function pullImage(
     );
   }
 }
+
+/** @throws unless `REGISTRY` begins with a host. Docker would take anything else for an account of Docker Hub */
+export function requireRegistry(registry: string): void {
+  if (/^(localhost(:\d+)?|[\w.-]+(\.[\w-]+|:\d+))(\/[a-z\d._-]+)*$/.test(registry)) return;
+  throw new Error(
+    `REGISTRY is ${registry || 'empty'}, and has to be a host with a path in lower case, such as ghcr.io/example or docker.io/example.`,
+  );
+}
+
+/** What the engine prints when a push fails, with cause and fix. */
+const PUSH_REFUSALS: typeof REFUSALS = [
+  [/name.unknown|does not exist in/i, 'has no such repository. Create it'],
+  [
+    /unauthorized|denied|forbidden|authentication required|no basic auth|authorization failed/i,
+    'refused it. Run `docker login`, and check your permissions and quota there',
+  ],
+  [/x509|HTTP response to HTTPS/i, "has no certificate that Docker trusts. Add its CA to Docker's certs.d"],
+  [/connection refused|no such host|timeout/i, 'does not respond. Check REGISTRY'],
+];
+
+/**
+ * Pushes an image.
+ * @throws with cause and fix
+ */
+export async function pushImage(name: string, at: (text: string) => void): Promise<void> {
+  try {
+    await run('docker', ['push', name], { onLine: at });
+  } catch (cause) {
+    if (!(cause instanceof ProgramFailure)) throw cause;
+    const [, reason = 'did not take it'] =
+      PUSH_REFUSALS.find(([pattern]) => pattern.test(cause.output)) ?? [];
+    throw new Error(`${name} could not be pushed: ${registryOf(name)} ${reason}.`, { cause });
+  }
+}

@@ -3,39 +3,23 @@
  *
  * `node scripts/release/archives.ts [PLATFORM]` builds one into `archives/`, without the rest of a release, and prints its path.
  */
-import { cp, mkdir, mkdtempDisposable, rename, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtempDisposable, readdir, rename, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
-import { NATIVE_ARCHITECTURE } from '../../emulators/images.ts';
+import { create, type WriteEntry } from 'tar';
 import packageJson from '../../package.json' with { type: 'json' };
 import { bundle, type BundledPackage } from '../bundle.ts';
-import { pinnedNode } from '../pinned-node.ts';
+import { copyNode } from '../pinned-node.ts';
+import { choosePlatform, hostPlatform, PLATFORMS, type Platform } from '../platform.ts';
 import { step } from '../progress.ts';
-import { run } from '../run.ts';
 import { script } from '../script.ts';
 import { fileDigests } from './candidate.ts';
 import { readRepositoryUrl } from './checkout.ts';
 import { KREW_FILE, krewManifest, type PluginArchive } from './krew.ts';
 import { licensesOf } from './licenses.ts';
-import { NODE_PACKAGES, unpackNode, type Platform } from './node.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const { name, version } = packageJson;
-
-/** All platforms of a release. */
-const PLATFORMS = Object.keys(NODE_PACKAGES) as Platform[];
-
-const NATIVE_PLATFORM = `linux-${NATIVE_ARCHITECTURE}`;
-
-/**
- * The platform that `PLATFORM` names, or this machine's if it is empty.
- * @throws if there is no archive for it
- */
-export function choosePlatform(given: string): Platform {
-  const platform = PLATFORMS.find((each) => each === (given || NATIVE_PLATFORM));
-  if (platform !== undefined) return platform;
-  throw new Error(`PLATFORM is ${given}, and has to be one of these: ${PLATFORMS.join(', ')}.`);
-}
 
 /** The one folder in an archive, and its file name without `.tar.gz`. */
 export const archiveName = (platform: Platform): string => `${name}-${version}-${platform}`;
@@ -82,28 +66,33 @@ async function packArchive(
   const file = `${top}.tar.gz`;
   await using scratch = await mkdtempDisposable(join(tmpdir(), 'archive-'));
   await collect(platform, join(scratch.path, top), licenses);
-  await step(`Pack ${file}`, () =>
-    run('tar', [
-      ...['--create', `--file=${resolve(folder, file)}`, `--use-compress-program=gzip -${compression}`],
-      // Unpacked by root, the files belong to root and can be run by all, whatever the builder's umask was.
-      ...['--owner=0', '--group=0', '--numeric-owner', '--mode=u=rwX,go=rX', '--sort=name'],
-      ...[`--directory=${scratch.path}`, top],
-    ]),
-  );
+  await step(`Pack ${file}`, () => pack(scratch.path, resolve(folder, file), compression));
   return file;
+}
+
+/** Packs the contents of a folder. The tar of macOS has other options than GNU's, and adds files of its own. */
+async function pack(cwd: string, file: string, level: number): Promise<void> {
+  const paths = (await readdir(cwd, { recursive: true })).sort();
+  // Unpacked by root, the files belong to root and can be run by all, whatever the builder's umask was.
+  const onWriteEntry = (entry: WriteEntry): void => {
+    entry.mode = (entry.mode ?? 0) & 0o100 ? 0o755 : 0o644;
+    // Folders would get 1970, of which GNU's tar warns.
+    entry.mtime ??= new Date();
+  };
+  await create(
+    { file, cwd, gzip: { level }, noDirRecurse: true, strict: true, portable: true, onWriteEntry },
+    paths,
+  );
 }
 
 /** Fills the folder of one archive. It has no links, since krew refuses them. */
 async function collect(platform: Platform, top: string, licenses: string): Promise<void> {
   const lib = join(top, 'lib');
-  const isNative = platform === NATIVE_PLATFORM;
+  const isNative = platform === hostPlatform();
   // The executor's sandbox needs Linux.
   const programs = ['kubectl-openbao', ...(platform.startsWith('linux-') ? ['backup-executor'] : [])];
   await mkdir(lib, { recursive: true });
-  if (isNative) {
-    await cp(pinnedNode(), join(lib, 'node'));
-    await cp(join(pinnedNode(), '../../LICENSE'), join(lib, 'LICENSE'));
-  } else await unpackNode(platform, ['bin/node', 'LICENSE'], lib);
+  await copyNode(platform, ['bin/node', 'LICENSE'], lib);
   await rename(join(lib, 'LICENSE'), join(top, 'LICENSE-node'));
   await cp(join(ROOT, 'LICENSE'), join(top, 'LICENSE'));
   await writeFile(join(top, 'LICENSE-packages'), licenses);
@@ -123,7 +112,7 @@ if (import.meta.main) {
     const platform = choosePlatform(process.argv[2] ?? '');
     // Every bundling empties dist/, and release/ may hold a candidate.
     const folder = join(ROOT, 'archives');
-    const licenses = await licensesOf(await step('Bundle the programs', bundle));
+    const licenses = await licensesOf(await step('Bundle the programs', () => bundle()));
     await mkdir(folder, { recursive: true });
     process.stdout.write(`${join(folder, await packArchive(folder, platform, licenses))}\n`);
   });

@@ -3,20 +3,18 @@ import { mkdtempDisposable, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NATIVE_ARCHITECTURE } from '../../emulators/images.ts';
-import { appImages, buildImages, type AppImages, type Architecture } from '../app-images.ts';
+import { appImages, ARCHITECTURES, buildImages, type AppImages, type Architecture } from '../app-images.ts';
+import { pushImage } from '../images/registry.ts';
+import { copyNode } from '../pinned-node.ts';
 import { step } from '../progress.ts';
 import { run } from '../run.ts';
 import { ensureTool } from '../tools.ts';
 import type { Candidate } from './candidate.ts';
-import { unpackNode } from './node.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
 /** Read at the start, before the tree is checked: an edit during publishing must not reach the images. */
 const BUILD_FILES = ['Dockerfile', 'LICENSE'].map((name) => [name, readFileSync(join(ROOT, name))] as const);
-
-/** The processors that images are published for. */
-const ARCHITECTURES: readonly Architecture[] = ['amd64', 'arm64'];
 
 /**
  * Pushes the images of a candidate, and the same programs for the other processor: one name leads each machine to its own.
@@ -66,7 +64,7 @@ async function port(
   }
   // Machine code: the Dockerfile takes it from the base of the other processor.
   await rm(join(dist, 'setpriv'));
-  await unpackNode(`linux-${architecture}`, ['bin/node'], dist);
+  await copyNode(`linux-${architecture}`, ['bin/node'], dist);
   const images = appImages(`v${version}-${architecture}`);
   await buildImages(scratch.path, images, { version, revision: commit }, architecture);
   return images;
@@ -77,7 +75,7 @@ async function pushAs(images: AppImages, registry: string, tag: string): Promise
     const name = `${registry}/${target}:${tag}`;
     await run('docker', ['tag', image, name]);
     try {
-      await step(`Push ${name}`, (at) => run('docker', ['push', name], { onLine: at }));
+      await step(`Push ${name}`, (at) => pushImage(name, at));
     } finally {
       await run('docker', ['rmi', name]);
     }

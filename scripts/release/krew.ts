@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import type { Platform } from './node.ts';
+import type { Platform } from '../platform.ts';
 
 /** krew takes the name of a plugin from that of its manifest. */
 export const KREW_FILE = 'openbao.yaml';

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { choosePlatform } from './archives.ts';
+import lock from '../package-lock.json' with { type: 'json' };
+import { choosePlatform, hostPlatform, NODE_PACKAGES } from './platform.ts';
 
 test('the archive is for this machine, unless PLATFORM names another', () => {
   expect(choosePlatform('')).toBe(process.arch === 'arm64' ? 'linux-arm64' : 'linux-amd64');
@@ -14,3 +15,13 @@ test.each(['linux/arm64', 'windows-amd64', 'constructor'])(
     );
   },
 );
+
+test.each([
+  ['linux', 'x64'],
+  ['linux', 'arm64'],
+  ['darwin', 'x64'],
+  ['darwin', 'arm64'],
+] as const)('on %s with %s, the pinned Node is the package that npm installs there', (platform, arch) => {
+  const { os, cpu } = lock.packages[`node_modules/${NODE_PACKAGES[hostPlatform({ platform, arch })]}`];
+  expect([os, cpu].flat()).toEqual([platform, arch]);
+});
