@@ -16,6 +16,7 @@ import {
   adviceOnRuns,
   withLostStore,
 } from './on-backups.ts';
+import { adviceOnImages } from './on-images.ts';
 import {
   adviceOnEmptyStart,
   adviceOnInit,
@@ -39,12 +40,17 @@ import { ageOf, conditionOf, GRACE_PERIOD, type Subject } from './subject.ts';
 /** What needs attention, the most urgent first. */
 export function attentionFor(subject: Subject): Advice[] {
   const init = pendingInit(subject);
-  if (init !== undefined) return adviceBeforeData(init, subject);
+  const images = adviceOnImages(subject.names.cluster, subject.status.pinnedImages).map((advice) => ({
+    ...advice,
+    says: `${advice.says}:`,
+  }));
+  if (init !== undefined) return [...images, ...adviceBeforeData(init, subject)];
   const sealKey = adviceOnSealKey(subject);
   return [
     ...sealKey,
     // The advice on the seal key already covers that stall.
     ...(stalledBySealKey(subject) === undefined ? adviceOnCluster(subject, sealKey.length > 0) : []),
+    ...images,
     ...rotationIf('overdue', subject),
     ...growthIf('overdue', subject),
     // Before any advice to back up: the cluster may be empty by mistake.

@@ -10,6 +10,7 @@ import type { Advice } from './advice.ts';
 import { actionsToFixLogin, LOGIN_REASONS } from './backup-login.ts';
 import { adviceOnCondition } from './by-reason.ts';
 import { describeLoss, predecessorChoice } from './decisions.ts';
+import { lacksExecutor } from './on-images.ts';
 import { lackingSealKeys, loadKeyFile } from './on-seal-keys.ts';
 import { conditionOf, type Subject } from './subject.ts';
 
@@ -19,8 +20,7 @@ export function adviceOnRuns(subject: Subject): Advice[] {
   if (spec.backup === undefined) return [];
   // What keeps backups from being made is also why the last one failed.
   const unready = conditionOf(subject, 'BackupReady', 'False');
-  if (unready && LOGIN_REASONS.includes(unready.reason)) return [adviceOnLogin(unready, subject)];
-  if (unready) return adviceOnCondition(unready, subject);
+  if (unready) return adviceOnUnready(unready, subject);
   const health = conditionOf(subject, 'BackupHealthy');
   if (health === undefined || health.reason === 'SealKeyMissing') return [];
   if (health.reason !== 'NoBackupYet')
@@ -32,6 +32,13 @@ export function adviceOnRuns(subject: Subject): Advice[] {
       : members.some(({ active }) => active);
   const isUndecided = conditionOf(subject, 'PredecessorBackups', 'True') !== undefined;
   return hasLeader && !isUndecided ? adviceOnCondition(health, subject) : [];
+}
+
+function adviceOnUnready(unready: Condition, subject: Subject): Advice[] {
+  if (LOGIN_REASONS.includes(unready.reason)) return [adviceOnLogin(unready, subject)];
+  // The advice on images has that cause.
+  if (unready.reason === 'PodStuck' && lacksExecutor(subject.status.pinnedImages)) return [];
+  return adviceOnCondition(unready, subject);
 }
 
 /** The actions come from the spec, and never from the message, which may quote a server. */

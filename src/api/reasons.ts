@@ -114,6 +114,14 @@ export const CLUSTER_CONDITIONS = {
       Applied: 'No request is new.',
     },
   },
+  ImagesPulled: {
+    description:
+      'Whether nodes can pull `image`, `backup.executorImage` and `backup.rehearsal.image`. Only set once a pull has failed.',
+    reasons: {
+      PullFailed: "The message has the registry's error, and the patch that removes the field.",
+      NoPullFails: 'No pod waits for one of these images.',
+    },
+  },
   MembersJoined: {
     description: 'Whether all members that run are part of the Raft cluster.',
     reasons: {

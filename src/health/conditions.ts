@@ -23,6 +23,8 @@ export interface Readiness {
   readonly login: Finding | undefined;
   /** What keeps a backup, or the Job that lists the target, from starting. */
   readonly stuck: string | undefined;
+  /** Why the pinned executor cannot be pulled, with the fix. */
+  readonly image?: string | undefined;
   /** A likely cause if the store is unreachable. */
   readonly storageHint?: string | undefined;
   /** Why the network policies are certain to block the store. */
@@ -40,6 +42,8 @@ export function readyFinding(backup: BackupSpec, status: BackupStatus, seen: Rea
   const obstacle = [
     obstacleOf('SecretNotUsable', seen.secrets),
     obstacleOf('TargetNotUsable', nameProblem(backup)),
+    // Without the executor, no Job can try the login or the bucket.
+    obstacleOf('PodStuck', seen.image),
     login?.status === 'False' ? login : undefined,
     obstacleOf('NetworkClosed', seen.storageBlocked),
     obstacleOf('TargetNotUsable', targetProblem(status, seen.storageHint)),

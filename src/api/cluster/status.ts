@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { productSchema } from '../product.ts';
 import { commonStatus } from '../condition.ts';
 import { backupStatusSchema, count, time } from './backup-status.ts';
+import { pinnedImageSchema } from './pinned-images.ts';
 import { initFromStatusSchema } from './init-from.ts';
 import { rotationStatusSchema } from './unseal-rotation.ts';
 
@@ -80,6 +81,10 @@ export const clusterStatusSchema = z.object({
     .array(unusableSecret)
     .optional()
     .describe('Secrets of backups or of the seal key that are missing or have the wrong content.'),
+  pinnedImages: z
+    .array(pinnedImageSchema)
+    .optional()
+    .describe('Images that the spec names in place of a default, and that a node has tried to pull.'),
   oldVolumes: z
     .array(oldVolume)
     .optional()

@@ -4,6 +4,7 @@ import type { Finding } from '../../kube/conditions.ts';
 import type { EventDetails } from '../../kube/events.ts';
 import type { Member } from '../../model/members.ts';
 import type { ReadContext } from '../model/context.ts';
+import { pinnedImagesOf, pulledFindings } from '../model/pinned-images.ts';
 import { hasAssignedIds } from '../model/pod-ids.ts';
 import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
 import type { Done } from './act.ts';
@@ -36,6 +37,7 @@ export function reportOf(ctx: ReadContext, reconciled: Reconciled): Report {
   const upgrade = reportUpgrade(ctx, reconciled);
   const selfInit = reportSelfInit(ctx, observed.isSetUp);
   const certificates = observed.certificates && certificateExpiry(ctx, observed.certificates);
+  const pinnedImages = pinnedImagesOf(ctx);
   const fields = {
     ...serverFields(ctx, observed),
     ...maintenanceFields(reconciled),
@@ -45,6 +47,7 @@ export function reportOf(ctx: ReadContext, reconciled: Reconciled): Report {
     assignedIds: hasAssignedIds(ctx.cluster, ctx.operator.settings) || undefined,
     ...(certificates && { certificateExpiry: certificates.time }),
     ...(backups.status && { backup: backups.status }),
+    pinnedImages: pinnedImages.length > 0 ? pinnedImages : undefined,
     unusableSecrets: observed.unusableSecrets.length > 0 ? [...observed.unusableSecrets] : undefined,
   };
   const parts = {
@@ -52,7 +55,11 @@ export function reportOf(ctx: ReadContext, reconciled: Reconciled): Report {
     upgrade: upgrade.findings,
     certificates: certificates ? [certificates.finding] : [],
   };
-  const findings = [...conditionsOf(ctx, observed, done, parts), ...selfInit.findings];
+  const findings = [
+    ...conditionsOf(ctx, observed, done, parts),
+    ...selfInit.findings,
+    ...pulledFindings(ctx, pinnedImages),
+  ];
   return { fields, findings, events: [...backups.events, ...upgrade.events, ...selfInit.events], backups };
 }
 

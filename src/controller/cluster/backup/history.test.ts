@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { merge, SMALLEST } from '../../../api/testing/examples.ts';
+import { SMALLEST } from '../../../api/testing/examples.ts';
 import { CronJob, Job, Pod } from '../../../kube/kinds.ts';
 import type { BackupMade, BackupStatus } from '../../../health/history.ts';
 import { jobFromCronJob } from '../../../model/job-from-cron-job.ts';
@@ -9,6 +9,7 @@ import type { ClusterContext } from '../../model/context.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
+import { withBackups } from '../../testing/with-backups.ts';
 import { unwantedReport } from './report.ts';
 
 test('without spec.backup none is due, also when backups are wanted again', () => {
@@ -47,20 +48,6 @@ test.each([
 ])('a cluster that was applied again, and whose newest backup %s', async (_what, id, sealKey, reason) => {
   expect(await healthWith({ key: keyOf(id), sealKeyId: digestOf(Buffer.from(sealKey)) })).toBe(reason);
 });
-
-/** A cluster that serves, and whose bucket was listed; `notes` receives its events. */
-async function withBackups(notes: string[] = [], backup: object = {}): Promise<OperatorFixture> {
-  const kube = new OperatorFixture();
-  const events = { record: (_object: unknown, { note }: { readonly note: string }) => notes.push(note) };
-  Object.assign(kube.operator, { events });
-  kube.putSealKey('bao');
-  kube.putCluster('bao', merge(SMALLEST.spec, { backup }), { initialized: true });
-  for (const ordinal of [0, 1, 2]) kube.putVolume('bao', `bao-${ordinal}`);
-  await kube.reconcile('bao');
-  for (const ordinal of [0, 1, 2]) kube.putMember('bao', `bao-${ordinal}`, { ready: true });
-  await kube.reconcile('bao');
-  return kube;
-}
 
 const statusOf = (kube: OperatorFixture): BackupStatus =>
   kube.get(OpenBaoClusters, 'bao')?.status?.backup ?? {};

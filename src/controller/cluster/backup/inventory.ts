@@ -9,7 +9,7 @@ import { TARGET, targetUrl } from '../../../health/target.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { executorJob } from '../../manifests/executor-pod.ts';
 import { storageBlocked } from '../../manifests/network-policies.ts';
-import { isRunning, outcomesOf, isCounted } from '../../model/backup-runs.ts';
+import { isRunning, isStuck, outcomesOf, isCounted } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
@@ -82,12 +82,26 @@ function dueListing(
     requested: metadata.annotations?.[LIST_BACKUPS],
     isStale: untilListingAfterStart(ctx, status) <= 0,
   });
-  if (!isDue || observed.backups.some(isRunning)) return undefined;
+  if (!(isDue || isStartUnproven(ctx, observed)) || observed.backups.some(isRunning)) return undefined;
   const job = inventoryJob(ctx, observed, 'list');
   const previous = observed.inventories.at(0)?.job;
   if (previous === undefined || !hasSameDigest(previous, job)) return job;
   // The previous Job stays until the stored status has its result.
   return isCounted(ctx, previous.metadata) ? job : undefined;
+}
+
+/**
+ * Whether a listing has to show that Jobs can start. A new pin of the executor would otherwise fail only at the next backup, and a
+ * listing that is stuck would outlast its fix.
+ */
+function isStartUnproven(
+  { operator }: ReadContext,
+  { spec, pinnedExecutor, inventories }: ObservedBackups,
+): boolean {
+  const hasRun = pinnedExecutor !== undefined && pinnedExecutor.problem === undefined;
+  return (
+    (spec.executorImage !== undefined && !hasRun) || inventories.some((run) => isStuck(run, operator.now()))
+  );
 }
 
 /** `job`, unless one with the same settings and credentials exists. A failed login is retried soon: the role may be on its way. */

@@ -1,4 +1,5 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
+import type { PinnedImage } from '../../../api/cluster/pinned-images.ts';
 import type { Job, Pod } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import {
@@ -10,6 +11,7 @@ import {
   type Run,
 } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
+import { pinnedExecutorOf } from '../../model/pinned-images.ts';
 import type { Mode } from '../mode.ts';
 import { checkSecrets, type SecretsCheck } from './check-secrets.ts';
 import { observeCopies, type ObservedCopies } from './observe-copies.ts';
@@ -31,6 +33,8 @@ export interface ObservedBackups {
   readonly restores: readonly Run[];
   /** Rehearsal pods on lost nodes whose Job is gone. */
   readonly lostPods: readonly Stored<Pod>[];
+  /** Undefined without `spec.backup.executorImage`, and until a node has tried to pull it. */
+  readonly pinnedExecutor: PinnedImage | undefined;
   /** Why a run that should have started has not. */
   readonly stuck: Readonly<Record<'backup' | 'inventory' | 'rehearsal', string | undefined>>;
   /** Why the CronJob does not follow the spec. */
@@ -52,6 +56,7 @@ export async function observeBackups(
     rehearsals: isRehearsed ? runsOf(ctx, 'rehearsal') : [],
     copies: await observeCopies(ctx, spec),
     restores: runsOf(ctx, 'restore'),
+    pinnedExecutor: pinnedExecutorOf(ctx),
     lostPods: isRehearsed ? lostRehearsalPods(ctx) : [],
   };
   const stuck = {

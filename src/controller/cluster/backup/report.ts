@@ -10,7 +10,8 @@ import type { SealKeys } from '../../../seal-keys/keys.ts';
 import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
 import { isActive } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
-import { healthFinding, readyFinding, unwantedFindings } from '../../../health/conditions.ts';
+import { pullMessage } from '../../model/pinned-images.ts';
+import { healthFinding, readyFinding, unwantedFindings, type Readiness } from '../../../health/conditions.ts';
 import { copiedFindings } from './copy-state.ts';
 import type { History } from './history.ts';
 import { untilListingAfterStart } from './inventory.ts';
@@ -81,7 +82,7 @@ export function backupReport(
     secrets: observed.secrets.problem,
     isLoginTried: isLoginTried(ctx.spec),
     login: isLoginTried(ctx.spec) ? triedLogin?.finding : checkedLogin,
-    stuck: stuck.backup ?? stuck.inventory,
+    ...podProblems(ctx, observed),
     unapplied: observed.unapplied,
     storageBlocked: storageBlocked(ctx.spec),
     storageHint: hint,
@@ -113,6 +114,16 @@ export function backupReport(
     findings,
     needsPolling: needsPolling(observed, ready, status, refused),
     requeueAfter: Math.min(...waits.filter((wait) => wait > 0)),
+  };
+}
+
+function podProblems(
+  ctx: ReadContext,
+  { stuck, pinnedExecutor }: ObservedBackups,
+): Pick<Readiness, 'stuck' | 'image'> {
+  return {
+    stuck: stuck.backup ?? stuck.inventory,
+    image: pinnedExecutor && pullMessage(ctx, pinnedExecutor),
   };
 }
 
