@@ -121,6 +121,14 @@ describe.each([IMAGES.oldestApiServer, IMAGES.newestApiServer].map((image) => [v
       );
     });
 
+    test('usual minutes are ages, and the refusal of months has the number that was typed', async () => {
+      const withAge = (age: string) =>
+        admit(inDefault(merge(SMALLEST, { spec: { backup: { retention: { maxAge: age, minAge: age } } } })));
+      for (const age of ['30m', '45m', '60m', '120m', '0h18m']) await withAge(age);
+      await expect(withAge('18m')).rejects.toThrow('18 months as 540d, and 18 minutes as 0h18m');
+      await expect(withAge('1.5m')).rejects.toThrow('not months: write months in days');
+    });
+
     test("the chart's admission policies work", async () => {
       const crd = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' };
       const refusal = (request: Promise<unknown>) => request.then(() => undefined, String);

@@ -1,4 +1,4 @@
-import { writeFile } from 'node:fs/promises';
+import { cp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { Folder } from '../servers/folder.ts';
@@ -39,6 +39,32 @@ test('a retention rule that cannot be meant deletes nothing, and stops no backup
     stderr: expect.stringMatching(/BACKUP_VERBOSE.*\n.*BACKUP_RETENTION/),
   });
   expect(await countIn(harness)).toBe(2);
+});
+
+test('60m is minutes with a warning, and deletes nothing beside a backup of ten times that age', async () => {
+  const harness = await ExecutorHarness.on(openbao(), folder());
+  const run = (...args: string[]) =>
+    harness.run([
+      ...args,
+      '--path-prefix=clusters/one',
+      '--namespace=vault',
+      '--cluster=bao',
+      '--max-count=1',
+    ]);
+  const warned = {
+    exitCode: 0,
+    stderr: expect.stringMatching(/warning: --m..-age: "60m" counts as minutes/),
+  };
+  for (const age of ['--max-age=60m', '--max-age=60m', '--min-age=60m'])
+    expect(await run('backup', age)).toMatchObject(warned);
+  expect(await countIn(harness)).toBe(2);
+
+  await cp(join(import.meta.dirname, '../released/862b518/store'), harness.bucket, { recursive: true });
+  const stderr = expect.stringMatching(/ten times as old, so nothing is deleted[^]*60 months as 1800d/);
+  expect(await run('backup', '--max-age=60m')).toMatchObject({ exitCode: 30, stderr });
+  expect(await run('prune', '--max-age=60m')).toMatchObject({ exitCode: 2, stderr });
+  expect((await run('check', '--max-age=60m')).stdout).toContain('ten times as old');
+  expect(await countIn(harness)).toBe(7);
 });
 
 test('prune deletes nothing while a variable names another store than its file', async () => {

@@ -1,6 +1,7 @@
 /** All advice on a cluster: what needs attention, and what is only worth a hint. */
 import { isInitProgressing } from '../api/cluster/init-from.ts';
 import { blockingStall, type Condition } from '../api/condition.ts';
+import { retentionWarnings } from '../api/retention.ts';
 import { EMERGENCY_LOGIN } from '../model/emergency-login.ts';
 import { isFinal } from '../seal-keys/rotation.ts';
 import { action } from './actions.ts';
@@ -87,6 +88,7 @@ export function hintsFor(subject: Subject, needsAttention: boolean): Advice[] {
     ...hintOnEarlierSealKeys(subject),
     ...hintOnPause(subject),
     ...hintOnSchedule(subject),
+    ...retentionWarnings(subject.spec.backup).map((says) => ({ says, actions: [] })),
     ...hintOnLogin(subject),
     ...hintOnInitFrom(subject),
   ];

@@ -122,7 +122,7 @@ export const BACKUP_CONDITIONS = {
       ExecutorTooOld:
         'The executor does not know `keep`, `minAge` and `pinned`, and deletes nothing. Remove or update `executorImage`.',
       AgeNotValid:
-        '`maxAge` or `minAge` is an age such as `6m`, which is six minutes and was probably meant as months. Write `180d` or `0h6m`.',
+        '`maxAge` or `minAge` is an age such as `6m`, which is six minutes and was probably meant as months. Write `180d` or `0h6m`. See [ages](../back-up/retention.md#ages).',
       NotHeld: 'No backup waits to be accepted. Old ones are deleted only if `retention` is set.',
       NotWanted: '`spec.backup` was removed.',
     },

@@ -12,6 +12,7 @@ export const EVENTS: Reasons = {
   PredecessorFound: 'The bucket has backups of an earlier cluster with this name and other data.',
   RehearsalSucceeded: 'A rehearsal of a restore was successful.',
   RehearsalFailed: 'A rehearsal of a restore failed.',
+  AgeAmbiguous: 'An age such as `60m` in a `retention` counts as minutes, and may be meant as months.',
   RetentionHeld: 'Old backups are not deleted until the latest one is accepted.',
   RestoreCompleted: 'The cluster has the data of the backup.',
   RestoreFailed: 'A restore ended, and the data is unchanged.',

@@ -1,8 +1,8 @@
 import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import { parseDuration, withoutDays } from '../base/units.ts';
+import { ageProblem, isAmbiguousAge } from './ages.ts';
 import {
-  ageProblem,
   hasRules,
   PIN,
   retentionProblem,
@@ -24,10 +24,12 @@ function keepSetting(period: Period, name: string): Setting<number> & { readonly
   };
 }
 
-function parseAge(text: string, name: string): number {
+/** It stays text, since `60m` may mean months and `1h` does not. */
+function parseAge(text: string, name: string): string {
   const problem = ageProblem(text, name);
   if (problem !== undefined) throw new Failure('config', problem);
-  return parseDuration(text, name);
+  parseDuration(text, name);
+  return text;
 }
 
 function parsePins(text: string, name: string): string[] {
@@ -116,13 +118,18 @@ export const RETENTION_SETTING_NAMES = Object.keys(RETENTION_SETTINGS) as (keyof
 /**
  * The settings that pass a `retention` block to a Job. With rules, the limits go into the same variable as they do: an earlier
  * executor then sees no limit, and deletes nothing. A block that cannot be meant is not passed at all, for the same reason.
+ * @param executorImage the pinned executor, if there is one
  */
 export function retentionSettings(
   retention: RetentionSpec,
+  executorImage?: string,
 ): Partial<Record<'maxCount' | 'maxAge' | 'retention', string | number | undefined>> {
-  if (retentionProblem(retention) !== undefined) return {};
+  if (retentionProblem(retention, '', executorImage) !== undefined) return {};
   const { maxCount } = retention;
-  const [maxAge, minAge] = [retention.maxAge, retention.minAge].map((age) => age && withoutDays(age));
+  // The executor of 0.3.0 refuses an ambiguous age.
+  const spell = (age: string): string =>
+    executorImage !== undefined && isAmbiguousAge(age) ? `0h${age}` : withoutDays(age);
+  const [maxAge, minAge] = [retention.maxAge, retention.minAge].map((age) => age && spell(age));
   // Kubernetes expands $(NAME) in variables.
   return hasRules(retention)
     ? { retention: JSON.stringify({ ...retention, maxAge, minAge }).replaceAll('$', '\\u0024') }

@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import { duration, shaped, withRules } from './schema.ts';
+import { ageProblem, ageSchema, ageWarnings, isAmbiguousAge, spellingsOf, type Ages } from './ages.ts';
+import { shaped, withRules } from './schema.ts';
 
 /** The periods of the calendar, shortest first. */
 export const PERIODS = ['hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
@@ -10,35 +11,42 @@ export type Period = (typeof PERIODS)[number];
 export const PIN = /^((.*\/)?[0-9]{8}T[0-9]{6}\.[0-9]{3}Z-[a-z-]+-[0-9a-f]{8}\.snap|[a-z]{8})$/;
 
 /**
- * An age in which `m` probably stands for months, as it does in restic and CloudNativePG: alone and below an hour, alone and a whole
- * number of up to ten years, or before a larger unit. Valid in JavaScript and RE2.
- */
-const MONTHS =
-  /^0*([1-9]|[1-5][0-9]|60|72|84|96|108|120|[1-5]?[0-9]?\.[0-9]*[1-9][0-9]*|([1-9]|[1-5][0-9])\.0*)m$|m[0-9. ]+[hdw]/;
-
-const NOT_MONTHS = 'm stands for minutes, not months: write six months as 180d, and six minutes as 0h6m';
-
-/**
- * Why an age of backups cannot be meant as it is written; undefined if it can.
- * @param name of the field or flag, for the message
- */
-export function ageProblem(age: string | undefined, name: string): string | undefined {
-  return age !== undefined && MONTHS.test(age.trim())
-    ? `${name}: "${age}" is refused, since ${NOT_MONTHS}`
-    : undefined;
-}
-
-/**
  * Why nothing may be deleted by a block that the schema has accepted; undefined if it can be applied.
  * @param path of the block with its last separator, for the message
+ * @param executorImage the pinned executor. An earlier one would take an ambiguous `maxAge` as minutes without a look at the backups
  */
-export function retentionProblem({ maxAge, minAge }: RetentionSpec, path = ''): string | undefined {
+export function retentionProblem(
+  { maxAge = '', minAge }: Ages,
+  path = '',
+  executorImage?: string,
+): string | undefined {
+  if (executorImage !== undefined && isAmbiguousAge(maxAge))
+    return `${path}maxAge: "${maxAge}" may mean months, which a pinned executorImage may not check: ${spellingsOf(maxAge)}`;
   return ageProblem(maxAge, `${path}maxAge`) ?? ageProblem(minAge, `${path}minAge`);
 }
 
-/** Only the API server refuses months. A stored resource that has them stays readable, so that its backups continue. */
-const age = (description: string): z.ZodString =>
-  withRules(duration(description), { rule: `!self.matches(r"${MONTHS.source}")`, message: NOT_MONTHS });
+/** The part of `spec.backup` that has ages. */
+interface WithAges {
+  readonly retention?: Ages | undefined;
+  readonly copies?: readonly WithAges[] | undefined;
+}
+
+/** The `retention` blocks of the first store and of each copy, after their paths with the last separator. */
+export function retentionBlocks({ retention = {}, copies = [] }: WithAges = {}): (readonly [string, Ages])[] {
+  return [
+    ['spec.backup.retention.', retention],
+    ...copies.map(
+      (copy, index) => [`spec.backup.copies[${index}].retention.`, copy.retention ?? {}] as const,
+    ),
+  ];
+}
+
+/** A warning for each ambiguous age in `spec.backup`. */
+export function retentionWarnings(backup: WithAges | undefined): string[] {
+  return retentionBlocks(backup).flatMap(([path, ages]) =>
+    ageWarnings(ages).map(([name, warning]) => `${path}${name}: ${warning}`),
+  );
+}
 
 const ALL_ZERO = 'keeps no backup: set a period to 1 or more, or leave keep out';
 
@@ -64,10 +72,10 @@ const keepSchema = withRules(
 /** Which backups of one target are kept. */
 export const retentionSchema = z.object({
   maxCount: z.int().min(0).max(100_000).optional().describe('Number of backups to keep; 0 for all.'),
-  maxAge: age(
+  maxAge: ageSchema(
     'Age after which backups are deleted, such as 168h or 30d. The latest one is always kept.',
   ).optional(),
-  minAge: age("No younger backup is deleted, by the store's clock.").optional(),
+  minAge: ageSchema("No younger backup is deleted, by the store's clock.").optional(),
   keep: keepSchema
     .optional()
     .describe(

@@ -6,6 +6,8 @@ export interface CelRule {
   readonly rule: string;
   /** What is wrong, what is allowed, and the fix. */
   readonly message: string;
+  /** Words the message with the value. If it cannot be evaluated, the server shows `message`. */
+  readonly messageExpression?: string;
   /** The field that the message refers to, if not the one with the rule: `.azure.storageAccount`. */
   readonly fieldPath?: string;
 }

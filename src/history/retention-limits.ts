@@ -1,3 +1,4 @@
+import { isAmbiguousAge } from '../api/ages.ts';
 import { retentionProblem, type RetentionSpec } from '../api/retention.ts';
 import { formatDuration, parseDuration } from '../base/units.ts';
 import { parseObjectKey, type BackupKind } from '../archive/keys.ts';
@@ -14,6 +15,8 @@ export interface Limits {
   readonly maxCount?: number | undefined;
   /** Milliseconds after which a backup is deleted. */
   readonly maxAge?: number | undefined;
+  /** `maxAge` as it was written, if that may mean months. */
+  readonly ambiguousMaxAge?: string | undefined;
   /** Milliseconds for which no backup is deleted. */
   readonly minAge?: number | undefined;
   readonly keep?: Calendar | undefined;
@@ -28,8 +31,27 @@ export function limitsOf(retention: RetentionSpec): Limits {
   return {
     ...others,
     ...(maxAge !== undefined && { maxAge: parseDuration(maxAge, 'retention.maxAge') }),
+    ...(isAmbiguousAge(maxAge) && { ambiguousMaxAge: maxAge }),
     ...(minAge !== undefined && { minAge: parseDuration(minAge, 'retention.minAge') }),
   };
+}
+
+/** An ambiguous `maxAge`, and the backup which shows that months were meant. */
+export interface AgeInMonths {
+  readonly maxAge: string;
+  readonly key: string;
+}
+
+/** Looks for a backup of ten times an ambiguous `maxAge`: a limit of minutes would have deleted it long ago. */
+export function findAgeInMonths(
+  { maxAge = 0, ambiguousMaxAge }: Limits,
+  keys: readonly string[],
+  now: Date,
+): AgeInMonths | undefined {
+  if (ambiguousMaxAge === undefined) return undefined;
+  const ageOf = (key: string): number => now.getTime() - (parseObjectKey(key)?.time ?? now).getTime();
+  const key = keys.toSorted().find((each) => ageOf(each) >= 10 * maxAge);
+  return key === undefined ? undefined : { maxAge: ambiguousMaxAge, key };
 }
 
 /** A backup that the limits apply to. An archived or damaged one has no manifest. */

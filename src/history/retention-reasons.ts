@@ -22,6 +22,7 @@ const KEEP_REASONS = {
   Hourly: 'it is the first backup of',
   MinAge: 'it is younger than',
   PinMissing: 'a pinned backup does not exist',
+  AgeInMonths: 'the maximum age was probably meant as months',
   Held: 'retention is held',
   Verified: 'it was verified in this run',
   LostData: 'it has data that newer backups lack',

@@ -3,7 +3,7 @@ import { objectKey } from '../archive/keys.ts';
 import { wantedInCopy, type RetentionPlan } from './retention.ts';
 import { firstOfPeriods } from './retention-calendar.ts';
 import { EMPTY_PAST } from './history.ts';
-import type { Limits } from './retention-limits.ts';
+import { limitsOf, type Limits } from './retention-limits.ts';
 import { shortId } from '../archive/short-id.ts';
 import { contentsOf, DAY } from './testing/days.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
@@ -268,3 +268,17 @@ test('a copy wants only what it lacks and would keep', () => {
   );
   expect(wanted.map(({ key }) => key)).toEqual([2, 4, 6].map(keyAt));
 });
+
+test.each([
+  ['02:01', { maxAge: '60m' }, [2, 3]],
+  ['02:00', { maxAge: '60m' }, [0, 1, 2, 3]],
+  ['02:00', { maxAge: '60m', maxCount: 1 }, [0, 1, 2, 3]],
+  ['02:00', { maxAge: '1h' }, [2, 3]],
+  ['02:00', { minAge: '60m', maxCount: 1 }, [2, 3]],
+])(
+  'at noon, with backups since %s, %j keeps %j: ten times an ambiguous maxAge means months',
+  (first, block, positions) => {
+    const backups = made(...[first, '10:00', '11:30', '12:00'].map((time) => `2026-06-09T${time}Z`));
+    expect(kept(backups, limitsOf(block))).toEqual(positions);
+  },
+);

@@ -17,7 +17,14 @@ import {
   type Hold,
   type Leftover,
 } from './retention-holds.ts';
-import { applyLimits, hasLimit, splitByScope, type Limits } from './retention-limits.ts';
+import {
+  applyLimits,
+  findAgeInMonths,
+  hasLimit,
+  splitByScope,
+  type AgeInMonths,
+  type Limits,
+} from './retention-limits.ts';
 import { explain, periodsOf, type Assessment, type KeepReason, type Rule } from './retention-reasons.ts';
 import { applyRules, unmatchedPins } from './retention-rules.ts';
 
@@ -82,6 +89,8 @@ export interface RetentionPlan {
   readonly withLostData?: readonly string[];
   /** The pins that name no backup. Nothing is deleted then: the intended backup may be any of them. */
   readonly missingPins?: readonly string[];
+  /** Set if `maxAge` was probably meant as months. Nothing is deleted then. */
+  readonly ageInMonths?: AgeInMonths | undefined;
   readonly keep: readonly Kept[];
   readonly delete: readonly Deletion[];
 }
@@ -107,16 +116,19 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     now,
   );
   // `modified` has all snapshots, also the unusable ones.
-  const missingPins = unmatchedPins(policy.pinned ?? [], [
-    ...ruled.map(({ key }) => key),
-    ...(modified?.keys() ?? []),
-  ]);
+  const keys = [...ruled.map(({ key }) => key), ...(modified?.keys() ?? [])];
+  const missingPins = unmatchedPins(policy.pinned ?? [], keys);
+  const ageInMonths = findAgeInMonths(policy, keys, now);
   const assessed = addReasons(
     [...assessLeftovers(withoutObject, missing, grace), ...ruled],
-    [['PinMissing', () => missingPins.length > 0]],
+    [
+      ['PinMissing', () => missingPins.length > 0],
+      ['AgeInMonths', () => ageInMonths !== undefined],
+    ],
   );
   const plan = {
     ...(missingPins.length > 0 && { missingPins }),
+    ...(ageInMonths && { ageInMonths }),
     ...planOf(hasLimit(policy) ? addSafeguards(assessed, judged, stored, policy) : assessed),
   };
   const held = holdOf(breaks, newest);

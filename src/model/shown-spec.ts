@@ -1,3 +1,4 @@
+import type { Ages } from '../api/ages.ts';
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 
 /** The fields of a spec that are shown. */
@@ -15,9 +16,10 @@ export interface ShownSpec {
   readonly backup?: {
     readonly schedule?: string;
     readonly suspend?: boolean;
-    readonly retention?: unknown;
+    readonly executorImage?: string;
+    readonly retention?: Ages;
     readonly rehearsal?: { readonly copy?: string };
-    readonly copies?: readonly { readonly name: string }[];
+    readonly copies?: readonly { readonly name: string; readonly retention?: Ages }[];
     readonly authPath?: string;
     readonly jwtAuthRole?: string;
     readonly tokenSecretRef?: { readonly name: string };

@@ -62,14 +62,14 @@ export function copyJob(input: ExecutorInput, copy: CopySpec): KubeManifest<Job>
 }
 
 function destinationFile(
-  { names, spec }: ExecutorInput,
+  { names, spec, backup }: ExecutorInput,
   copy: CopySpec,
   credentialsDir: string | undefined,
 ): string {
   const { target, retention } = copy;
   // The addresses show which restores went into this cluster.
   const others = {
-    ...retentionSettings(retention),
+    ...retentionSettings(retention, backup.executorImage),
     credentialsDir,
     address: serverAddresses(names, spec).join(),
   };

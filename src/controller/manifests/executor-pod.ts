@@ -254,7 +254,7 @@ function environment(input: ExecutorInput): Env[] {
     namespace: names.namespace,
     cluster: names.cluster,
     origin,
-    ...retentionSettings(retention),
+    ...retentionSettings(retention, backup.executorImage),
     acceptedBackup: accepted,
     takeOver: input.takesOver,
     timeBudget: withoutDays(backup.timeout),

@@ -33,7 +33,7 @@ const SETTINGS = {
   cluster: '007',
   usePathStyle: true,
   tags: { team: 'security' },
-  maxAge: 720 * 3_600_000,
+  maxAge: '720h',
   concurrency: 5,
 };
 

@@ -118,7 +118,7 @@ test.each(['BACKUP_MAX_COUNT', 'BACKUP_MAX_AGE', 'BACKUP_RETENTION_MAXCOUNT'])(
   },
 );
 
-const MONTHS = ['1m', '6m', '06m', '18m', '1.5m', '6.0m', '60m', '84m', '120m', '6m15d', '1m2w', '6m12h'];
+const MONTHS = ['1m', '6m', '06m', '18m', '1.5m', '6.0m', '36m', '84m', '108m', '6m15d', '1m2w', '6m12h'];
 
 test.each(MONTHS)(
   'the age %s is refused as months wherever it is given, and stops no backup',
@@ -167,4 +167,44 @@ test('a misnamed limit that is ignored is named in a warning', async () => {
   expect((await readSettings({}, { BACKUP_MAX_COUNT: '1' })).warnings).toEqual([
     expect.stringMatching(/^BACKUP_MAX_COUNT: .* ignored\. Use BACKUP_RETENTION_MAX_COUNT/),
   ]);
+});
+
+test.each([30, 45, 60, 120])(
+  'the age %dm is minutes wherever it is given, with a warning',
+  async (minutes) => {
+    const age = `${minutes}m`;
+    const ofMax = { maxAge: minutes * 60_000, ambiguousMaxAge: age };
+    for (const [flags, env, limits] of [
+      [{ maxAge: age }, {}, ofMax],
+      [{ minAge: age }, {}, { minAge: minutes * 60_000 }],
+      [{}, { BACKUP_RETENTION_MAX_AGE: String(retentionSettings({ maxAge: age }).maxAge) }, ofMax],
+      [{}, { BACKUP_RETENTION: String(retentionSettings({ maxAge: age, minAge: '1s' }).retention) }, ofMax],
+    ] as const) {
+      expect(await policy(flags, env)).toMatchObject(limits);
+      expect((await readSettings(flags, env)).warnings?.map(String)).toEqual([
+        expect.stringContaining(`${minutes} months as ${minutes * 30}d, and ${minutes} minutes as 0h${age}`),
+      ]);
+    }
+  },
+);
+
+test.each(['1h', '0h60m'])(
+  'the age %s has one meaning, also if it overrides one that has two',
+  async (maxAge) => {
+    const { settings, warnings } = await readSettings({ maxAge }, { BACKUP_RETENTION: '{"maxAge":"60m"}' });
+    expect([policyOf(settings).ambiguousMaxAge, warnings]).toEqual([undefined, undefined]);
+  },
+);
+
+test.each([
+  ['18m', '18 months as 540d, and 18 minutes as 0h18m'],
+  ['1.5m', '1.5 months as 45d'],
+  ['3m15d', '3 months as 90d'],
+])('the refusal of %s has the number that was typed', async (maxAge, hint) => {
+  await expect(policy({ maxAge })).rejects.toThrow(hint);
+});
+
+test('a pinned executor gets no ambiguous age', () => {
+  expect(retentionSettings({ maxCount: 3, maxAge: '60m' }, 'pinned')).toEqual({});
+  expect(retentionSettings({ minAge: '60m' }, 'pinned')).toEqual({ retention: '{"minAge":"0h60m"}' });
 });

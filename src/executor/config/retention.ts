@@ -1,8 +1,9 @@
-import { PERIODS } from '../../api/retention.ts';
+import { ageWarnings } from '../../api/ages.ts';
+import { PERIODS, type RetentionSpec } from '../../api/retention.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseDuration } from '../../base/units.ts';
-import { flag, words } from '../../base/words.ts';
+import { flag, words, type Words } from '../../base/words.ts';
 import type { RetentionPolicy } from '../../history/retention.ts';
 import type { Calendar } from '../../history/retention-calendar.ts';
 import { isCalendarOnly, limitsOf } from '../../history/retention-limits.ts';
@@ -11,14 +12,13 @@ const ABANDONED_AFTER = parseDuration(SETTINGS.abandonedAfter.default, '--abando
 
 /** The retention policy in the settings. A calendar that keeps nothing is left out. */
 export function policyOf(settings: Settings): RetentionPolicy {
-  const { maxCount, maxAge, minAge, abandonedAfter = ABANDONED_AFTER } = settings;
-  const block = limitsOf(settings.retention ?? {});
+  const { abandonedAfter = ABANDONED_AFTER } = settings;
+  const block = limitsOf(blockOf(settings));
   const keep = calendarOf(settings);
   const pinned = [...(block.pinned ?? []), ...(settings.pinned ?? [])];
   return {
     abandonedAfter,
     ...given(block),
-    ...given({ maxCount, maxAge, minAge }),
     ...(PERIODS.some((each) => keep[each]) && { keep }),
     ...(pinned.length > 0 && { pinned }),
   };
@@ -51,6 +51,21 @@ export function checkLimitNames(settings: Settings, env: NodeJS.ProcessEnv): str
   const [message, hint] = [`${unknown}: is not a retention limit`, `Use ${known.join(' or ')}.`];
   if (isCalendarOnly(policyOf(settings))) throw new Failure('config', message, { hint });
   return [`${message}, and is ignored. ${hint}`];
+}
+
+/**
+ * A warning for each age in force that may mean months.
+ * @param nameOf names a flag as the user has written it
+ */
+export function ambiguousAges(settings: Settings, nameOf: (name: string) => Words = flag): Words[] {
+  return ageWarnings(blockOf(settings)).map(
+    ([name, warning]) => words`${nameOf(SETTINGS[name].flag)}: ${warning}`,
+  );
+}
+
+/** The `retention` block, with the single limits that override it. */
+function blockOf({ retention, maxCount, maxAge, minAge }: Settings): RetentionSpec {
+  return { ...retention, ...given({ maxCount, maxAge, minAge }) };
 }
 
 function calendarOf(settings: Settings): Calendar {

@@ -2,11 +2,11 @@ import { list } from '../../api/setting-parsers.ts';
 import { requireKnownRules, RETENTION_SETTING_NAMES } from '../../api/retention-settings.ts';
 import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { byPlace, words } from '../../base/words.ts';
+import { byPlace, words, type Words } from '../../base/words.ts';
 import type { ConfiguredSetting, ConfiguredSettings } from './config-file.ts';
 import { withoutForeignVariables } from './foreign-variables.ts';
 import type { Source } from './reader.ts';
-import { checkLimitNames, requireUsableCalendar } from './retention.ts';
+import { ambiguousAges, checkLimitNames, requireUsableCalendar } from './retention.ts';
 import { storeConflict } from './store-conflict.ts';
 
 /** Texts as they were given on the command line: `--part-size 16MiB` is `{ partSize: '16MiB' }`, a switch is `true`. */
@@ -31,8 +31,8 @@ export interface GivenSettings {
   readonly failure?: Failure;
   /** Set if only retention rules are invalid. Whatever deletes nothing can still be done. */
   readonly onlyRules?: true;
-  /** What was ignored, and why. */
-  readonly warnings?: readonly string[];
+  /** What was ignored, or may be meant otherwise. */
+  readonly warnings?: readonly Words[];
   /** Set if variables and the configuration file name different stores. `settings` has that of the variables. */
   readonly storeConflict?: Failure | undefined;
 }
@@ -52,7 +52,7 @@ export async function readSettings(
   configName?: string,
 ): Promise<GivenSettings> {
   const { env, warnings: foreign } = withoutForeignVariables(variables);
-  const warnings = [...foreign];
+  const warnings: Words[] = [...foreign];
   const settings: Partial<Record<SettingName, unknown>> = {};
   const failures: Failure[] = [];
   const ofRules: Failure[] = [];
@@ -82,6 +82,7 @@ export async function readSettings(
   }
   attempt(() => requireKnownRules(env), true);
   attempt(() => warnings.push(...checkLimitNames(settings as Settings, env)), true);
+  warnings.push(...ambiguousAges(settings as Settings));
   attempt(() => requireUsableCalendar(settings as Settings), true);
   const blocks = sourcesOf({ ...SETTINGS.retention, adds: true }, flags.retention, env, configured.retention);
   attempt(() => addPins(settings, blocks.slice(1)), true);

@@ -7,7 +7,7 @@ import { snapshotKeyOf } from '../repository/listing.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { LONGEST_RUN } from '../repository/unusable.ts';
-import { missingPinFailure } from './missing-pins.ts';
+import { planRefusal } from './refusals.ts';
 import type { CheckedPlan } from './plan.ts';
 import { words } from '../../base/words.ts';
 import { isAfter, timeOfRestore, type StoredBreak } from '../../history/history.ts';
@@ -18,7 +18,7 @@ import { ignoreRefusal } from '../repository/small-objects.ts';
  *
  * The plan may be hours old, so each deletion checks its precondition again.
  * @throws {Failure} `store-forbidden` when deleting is not permitted, `retention-failed` when some could not be deleted or a pin
- *   names no backup
+ *   names no backup, `config` for an age that was meant as months
  */
 export async function applyPlan(
   repository: Repository,
@@ -27,7 +27,7 @@ export async function applyPlan(
 ): Promise<void> {
   const { plan } = checked;
   await storeFindings(repository, checked, signal);
-  const refusal = missingPinFailure(plan);
+  const refusal = planRefusal(plan);
   if (refusal !== undefined) throw refusal;
   const failures = new Map<Deletion, Failure>();
   const gone = new Set<string>();

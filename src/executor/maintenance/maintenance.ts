@@ -116,7 +116,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     const checked = await planFor({ ...input, catalogue });
     ({ plan, catalogue } = checked);
     done.notes.push(...checked.notes);
-    const due = mayDelete(input) ? plan : { ...plan, delete: [], missingPins: [] };
+    const due = mayDelete(input) ? plan : { ...plan, delete: [], missingPins: [], ageInMonths: undefined };
     await applyPlan(
       repository,
       { ...checked, plan: due },

@@ -42,7 +42,7 @@ export function withCopy(job: KubeManifest<Job>, cluster: Cluster, { copy }: Cop
   if (copy === undefined && shownSpecOf(cluster).backup?.rehearsal?.copy === undefined) return job;
   const backup = backupOf(cluster);
   const store = copy === undefined ? backup : findCopy(backup, copy, '--copy');
-  return store === undefined ? job : withStore(job, store);
+  return store === undefined ? job : withStore(job, store, backup?.executorImage);
 }
 
 const STORE_VARIABLES: ReadonlySet<string> = new Set([
@@ -58,11 +58,16 @@ const isOfOtherStore = ({ name }: { readonly name: string }): boolean =>
 function withStore(
   job: KubeManifest<Job>,
   store: Pick<BackupSpec, 'target' | 'retention'>,
+  executorImage: string | undefined,
 ): KubeManifest<Job> {
   const { template } = job.spec ?? {};
   const { containers = [], volumes = [] } = template?.spec ?? {};
   const { credentialsDir, ...access } = copyAccess(store);
-  const settings = { ...settingsFrom(store.target), ...retentionSettings(store.retention), credentialsDir };
+  const settings = {
+    ...settingsFrom(store.target),
+    ...retentionSettings(store.retention, executorImage),
+    credentialsDir,
+  };
   const variables = Object.entries(settings).flatMap(([name, value]) =>
     value ? [{ name: SETTINGS[name as SettingName].env, value: String(value) }] : [],
   );

@@ -95,8 +95,9 @@ function staleRetention(access: Access<Reader>, cronJob: string): Failure {
 /** A CronJob without retention deletes nothing, whatever the spec has. */
 function hasStaleRetention({ spec }: Stored<CronJob>, cluster: Stored<OpenBaoCluster>): boolean {
   const { env = [] } = executorIn(spec.jobTemplate) ?? {};
-  const { data = {} } = retentionSchema.safeParse(shownSpecOf(cluster).backup?.retention);
-  const settings = retentionSettings(data);
+  const { retention, executorImage } = shownSpecOf(cluster).backup ?? {};
+  const { data = {} } = retentionSchema.safeParse(retention);
+  const settings = retentionSettings(data, executorImage);
   const names = ['maxCount', 'maxAge', 'retention'] as const;
   const applied = names.map(
     (setting) => env.find(({ name }) => name === RETENTION_SETTINGS[setting].env)?.value,

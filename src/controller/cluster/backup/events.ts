@@ -1,8 +1,10 @@
+import { retentionWarnings } from '../../../api/retention.ts';
 import { sentence } from '../../../base/failure.ts';
 import type { EventDetails } from '../../../kube/events.ts';
 import type { BackupStatus } from '../../../health/history.ts';
 import type { Assessment } from '../../../health/intact.ts';
 import { problemOf, type Outcome } from '../../../health/job-outcome.ts';
+import type { ReadContext } from '../../model/context.ts';
 
 const action = 'Backup';
 
@@ -49,4 +51,15 @@ export function predecessorEvents(before: BackupStatus, { predecessor }: BackupS
     `the bucket has ${predecessor.count} backup(s) of an earlier cluster with this name and other data, the latest is ` +
     `${predecessor.backup}. Restore it or accept the present data: see the condition PredecessorBackups`;
   return [{ type: 'Warning', reason: 'PredecessorFound', action, note }];
+}
+
+/** The events for ambiguous ages, once for each change of the spec. */
+export function ageEvents({ cluster, spec }: ReadContext): EventDetails[] {
+  if (cluster.status?.observedGeneration === cluster.metadata.generation) return [];
+  return retentionWarnings(spec.backup).map((note) => ({
+    type: 'Warning',
+    reason: 'AgeAmbiguous',
+    action,
+    note,
+  }));
 }

@@ -208,3 +208,20 @@ test.each([
   expect(conditionOf(kube, 'BackupHealthy')).toMatchObject({ status: 'False', reason: 'LastRunFailed' });
   expect(conditionOf(kube, 'BackupReady')).toMatchObject({ reason: ready });
 });
+
+test('an ambiguous age reaches the CronJob with one warning, unless the executor is pinned', async () => {
+  const notes: string[] = [];
+  const retention = { maxAge: '60m' };
+  const kube = await withBackups(notes, { retention });
+  expect(JSON.stringify(kube.get(CronJob, 'bao-backup'))).toContain(
+    '"BACKUP_RETENTION_MAX_AGE","value":"60m"',
+  );
+  expect(notes.filter((note) => note.includes('maxAge: "60m" counts as minutes'))).toHaveLength(1);
+
+  const pinned = await withBackups([], { retention, executorImage: 'localhost/earlier' });
+  expect(JSON.stringify(pinned.get(CronJob, 'bao-backup'))).not.toContain('BACKUP_RETENTION');
+  expect(conditionOf(pinned, 'RetentionHeld')).toMatchObject({
+    reason: 'AgeNotValid',
+    message: expect.stringContaining('0h60m'),
+  });
+});

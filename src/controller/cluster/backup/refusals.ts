@@ -2,7 +2,7 @@ import { sentence, type Failure } from '../../../base/failure.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { isRefusal } from '../../../kube/failure.ts';
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
-import { retentionProblem } from '../../../api/retention.ts';
+import { retentionBlocks, retentionProblem } from '../../../api/retention.ts';
 
 /** Something that Kubernetes has rejected, which stops nothing else. */
 export interface Refusal {
@@ -23,19 +23,13 @@ export function refusedFindings(refused: readonly Refusal[]): Finding[] {
 }
 
 /**
- * The condition RetentionHeld for a stored resource with an age that the API server refuses today.
+ * The condition RetentionHeld for an age that the API server refuses today, or that a pinned executor may not get.
  * @param isApplied whether the CronJob follows the spec
  */
-export function refusedRetentionFinding(
-  { retention, copies = [] }: BackupSpec,
-  isApplied: boolean,
-): Finding[] | undefined {
-  const problem = [
-    retentionProblem(retention, 'spec.backup.retention.'),
-    ...copies.map((copy, index) =>
-      retentionProblem(copy.retention, `spec.backup.copies[${index}].retention.`),
-    ),
-  ].find((found) => found !== undefined);
+export function refusedRetentionFinding(backup: BackupSpec, isApplied: boolean): Finding[] | undefined {
+  const problem = retentionBlocks(backup)
+    .map(([path, ages]) => retentionProblem(ages, path, backup.executorImage))
+    .find((found) => found !== undefined);
   if (problem === undefined) return undefined;
   const effect = isApplied
     ? 'Backups continue, and none is deleted from that store until you correct it'

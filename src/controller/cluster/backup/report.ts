@@ -13,6 +13,7 @@ import type { ReadContext } from '../../model/context.ts';
 import { pullMessage } from '../../model/pinned-images.ts';
 import { healthFinding, readyFinding, unwantedFindings, type Readiness } from '../../../health/conditions.ts';
 import { copiedFindings } from './copy-state.ts';
+import { ageEvents } from './events.ts';
 import type { History } from './history.ts';
 import { untilListingAfterStart } from './inventory.ts';
 import type { ObservedBackups } from './observe.ts';
@@ -110,7 +111,7 @@ export function backupReport(
   const waits = [untilListingAfterStart(ctx, status), (plan.retryAt ?? 0) - operator.now().getTime()];
   return {
     status: { ...status, ...loginFields(ctx, ready, plan), summary: backupSummary(findings, isUnderWay) },
-    events,
+    events: [...events, ...ageEvents(ctx)],
     findings,
     needsPolling: needsPolling(observed, ready, status, refused),
     requeueAfter: Math.min(...waits.filter((wait) => wait > 0)),

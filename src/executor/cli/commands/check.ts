@@ -104,7 +104,9 @@ export const checkCommand: Command = {
 
 /** In a Job these are warnings: the operator would take a failure for a refused login or an unusable store. */
 function inJob(finding: Finding): Finding {
-  return ['seal', 'latest', 'pins', 'url'].includes(finding.check) ? { ...finding, optional: true } : finding;
+  return ['seal', 'latest', 'pins', 'age', 'url'].includes(finding.check)
+    ? { ...finding, optional: true }
+    : finding;
 }
 
 /** A warning, since the store may be that of a copy. */

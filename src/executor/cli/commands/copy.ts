@@ -1,12 +1,12 @@
 import type { ReportedResult } from '../../../api/report.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { formatBytes } from '../../../base/units.ts';
-import { joinWords, note, paragraph, sentences, words, type Words } from '../../../base/words.ts';
+import { joinWords, note, paragraph, sentences, warning, words, type Words } from '../../../base/words.ts';
 import { backupLines, type BackupLine } from '../backup-lines.ts';
 import { nameOf, problemOf } from '../../../archive/backup-names.ts';
 import { destinationOf, inDestination } from '../../config/destination.ts';
 import { openRepository } from '../../config/repository.ts';
-import { policyOf } from '../../config/retention.ts';
+import { ambiguousAges, policyOf } from '../../config/retention.ts';
 import { copyBackups, type CopyResult } from '../../operations/copy/copy.ts';
 import { latestBackup } from '../../../history/latest.ts';
 import { isDamage } from '../../repository/object-faults.ts';
@@ -48,6 +48,7 @@ export const copyCommand: Command = {
     const to = await destinationOf(options.to, settings, env);
     const { origin, acceptedBackup: accepted, address: addresses } = to;
     const policy = policyOf(to);
+    for (const each of ambiguousAges(to, (name) => `${name} of the copy`)) log(warning(each));
     const dryRun = options.dryRun === true;
     await using source = await openRepository(settings);
     await using destination = await openRepository(to).catch((error: unknown) => {

@@ -5,7 +5,7 @@ import { joinWords, note } from '../../../base/words.ts';
 import { hasLimit } from '../../../history/retention-limits.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
-import { missingPinFailure } from '../../maintenance/missing-pins.ts';
+import { planRefusal } from '../../maintenance/refusals.ts';
 import { previewPlan } from '../../maintenance/plan.ts';
 import { describeForeignSnapshots, describeOtherClusters } from '../../repository/foreign-snapshots.ts';
 import { listedHold, newestOf, summarizeBackups, verdictOn } from '../../repository/inventory.ts';
@@ -49,7 +49,7 @@ export const listCommand: Command = {
     const plan = hasLimit(policy) || policy.pinned ? await previewPlan(planning) : undefined;
     const verdict = judge(catalogue, viewer);
     const rows = listRows(catalogue, viewer, verdict, plan);
-    const refusal = plan && missingPinFailure(plan);
+    const refusal = plan && planRefusal(plan);
     const notes = [...listNotes(catalogue, viewer, verdict), ...(refusal ? [refusal.words] : [])];
     if (catalogue.hider !== undefined) notes.push(hiderHint(catalogue.hider));
     // A Job's location is not mistyped, and its report must not name other tenants.

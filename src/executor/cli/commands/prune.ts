@@ -4,7 +4,7 @@ import { joinWords, note } from '../../../base/words.ts';
 import { backupLines } from '../backup-lines.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
-import { missingPinFailure } from '../../maintenance/missing-pins.ts';
+import { planRefusal } from '../../maintenance/refusals.ts';
 import { prune } from '../../operations/prune/prune.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { explainHold } from '../explain-hold.ts';
@@ -49,7 +49,7 @@ export const pruneCommand: Command = {
     }
     await using repository = await openRepository(settings);
     const plan = await prune({ repository, policy, origin, accepted, addresses, dryRun, now: now(), signal });
-    const failure = missingPinFailure(plan);
+    const failure = planRefusal(plan);
     const line = backupLines(isTerminal);
     return {
       ...(failure !== undefined && { failure }),

@@ -23,6 +23,7 @@ export interface Check {
     | 'class'
     | 'latest'
     | 'pins'
+    | 'age'
     | 'url'
     | 'test'
     | Permission;

@@ -1,7 +1,7 @@
 import type { ReportedResult, ReportedVerdict } from '../../../api/report.ts';
 import { messageOf, Failure } from '../../../base/failure.ts';
 import { ObjectProtected } from '../../../stores/failures.ts';
-import { pinFailure } from '../../maintenance/missing-pins.ts';
+import { ageFailure, pinFailure } from '../../maintenance/refusals.ts';
 import { previewPlan } from '../../maintenance/plan.ts';
 import { newestOf, summarizeBackups, verdictOn } from '../../repository/inventory.ts';
 import { PERMISSIONS, type Permission } from '../../repository/permissions.ts';
@@ -136,6 +136,7 @@ async function summarize(
     const changes = await repository.readChanges(now, signal);
     const inventory = summarizeBackups(catalogue, viewer, { changes, verdict });
     const planning = { ...viewer, repository, catalogue, signal };
+    const plan = hasLimit(policy) ? await previewPlan(planning) : undefined;
     const missingPin = pinFailure(policy.pinned ?? [], [...modified.keys()]);
     return {
       inventory,
@@ -144,10 +145,11 @@ async function summarize(
       doubts: doubts.filter(({ reason }) => reason !== 'OtherCluster').map(({ message }) => message),
       mayBeAccepted: mayBeAccepted(verdict),
       recent: newestOf(backups, now, origin),
-      wouldDelete: hasLimit(policy) ? wouldDeleteOf(await previewPlan(planning)) : undefined,
+      wouldDelete: plan && wouldDeleteOf(plan),
       findings: [
         ...latestFindings(catalogue, latest, inventory.unusable),
         ...findingOf({ side: 'store', check: 'pins', optional: false }, missingPin),
+        ...findingOf({ side: 'store', check: 'age', optional: false }, ageFailure(plan?.ageInMonths)),
       ],
     };
   } catch {

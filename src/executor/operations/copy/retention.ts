@@ -4,7 +4,7 @@ import { parseObjectKey } from '../../../archive/keys.ts';
 import type { Kept, RetentionPlan } from '../../../history/retention.ts';
 import { adoptOrphans } from '../../maintenance/adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from '../../maintenance/apply-plan.ts';
-import { missingPinFailure, PIN_MISSING } from '../../maintenance/missing-pins.ts';
+import { planRefusal, PIN_MISSING } from '../../maintenance/refusals.ts';
 import { planFor, previewPlan, type CheckedPlan } from '../../maintenance/plan.ts';
 import { updateIndex } from '../../maintenance/plan-checks.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
@@ -51,7 +51,7 @@ export async function previewCopy(
   const catalogue = afterCopying(run, new Set(copied));
   const made = madeIn(run, catalogue, copied);
   const plan = await previewPlan({ ...run, repository, catalogue, ...(made && { made }) });
-  const refusal = missingPinFailure(plan, PINS_OF_COPY);
+  const refusal = planRefusal(plan, PINS_OF_COPY);
   const kept = wantedKeys(run, wanted);
   const deleted = refusal ? [] : plan.delete.map(({ key }) => key).filter((key) => !kept.has(key));
   const { held, holdsAll } = plan;
@@ -134,7 +134,7 @@ export async function retainCopy(run: Transfer & CopyPlanning, done: Copied): Pr
     const cause = asFailure(error);
     if (isOnlyProtected(cause)) notes.push(words`retention: not permitted (${cause.words})`);
     else {
-      const ofPin = cause.reason === PIN_MISSING ? missingPinFailure(checked.plan, PINS_OF_COPY) : undefined;
+      const ofPin = cause.reason === PIN_MISSING ? planRefusal(checked.plan, PINS_OF_COPY) : undefined;
       failure = retentionFailure(ofPin ?? cause);
     }
   }

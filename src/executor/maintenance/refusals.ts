@@ -1,4 +1,6 @@
+/** The errors for rules that are valid, and that the stored backups show to be mistaken. */
 import { posix } from 'node:path';
+import { spellingsOf } from '../../api/ages.ts';
 import { Failure } from '../../base/failure.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
 import { unmatchedPins } from '../../history/retention-rules.ts';
@@ -11,19 +13,30 @@ const PINS = field('spec.backup.retention.pinned');
 export const PIN_MISSING = 'PinMissing';
 
 /**
- * The error for a pin that names no backup, with the backups next to it in time; undefined if all pins exist.
+ * Why a plan deletes nothing: a pin names no backup, or an age was meant as months. Undefined if it can be applied.
  * @param setting where the user has written the pins
  */
-export function missingPinFailure(
-  { missingPins = [], keep }: RetentionPlan,
+export function planRefusal(
+  { missingPins = [], ageInMonths, keep }: RetentionPlan,
   setting: Words = PINS,
 ): Failure | undefined {
   const snapshots = keep.map(({ key }) => key).filter((key) => key.endsWith('.snap'));
-  return failureFor(missingPins, snapshots, setting);
+  return failureFor(missingPins, snapshots, setting) ?? ageFailure(ageInMonths);
+}
+
+/** The error for an age that was meant as months, with the exit code of one that is always refused. */
+export function ageFailure(found: RetentionPlan['ageInMonths']): Failure | undefined {
+  if (found === undefined) return undefined;
+  const { maxAge, key } = found;
+  return new Failure(
+    'config',
+    `the maximum age "${maxAge}" means minutes, not months, but ${key} is over ten times as old, so nothing is deleted`,
+    { hint: `To say which you mean, ${spellingsOf(maxAge)}.` },
+  );
 }
 
 /**
- * Like {@link missingPinFailure}, without a plan.
+ * The error for a pin that names no backup, with the backups next to it in time; undefined if all pins exist.
  * @param keys of all snapshots: a pin of an unusable one is no typo
  */
 export function pinFailure(pinned: readonly string[], keys: readonly string[]): Failure | undefined {
