@@ -26,7 +26,7 @@ async function followStatus(): Promise<void> {
   expect(Date.now() - began).toBeLessThan(120_000);
   expect(message).toMatch(/executorImage pins localhost:1.*cannot be pulled.*\nkubectl patch /);
   const { output } = await terminal().type('kubectl openbao status');
-  const patches = output.match(/kubectl patch .*executorImage.*/g);
+  const patches = output.match(/kubectl patch (.*\\\n)*.*executorImage.*/g);
   expect(patches).toHaveLength(1);
   expect(await terminal().type(String(patches))).toMatchObject(succeeds('patched'));
   for (const type of ['ImagesPulled', 'BackupReady'])
