@@ -42,7 +42,7 @@ e2e: packages ## End-to-end tests in a Kubernetes cluster; SHARD=1/4 runs a quar
 e2e-nodes: packages ## End-to-end tests in which nodes die, are cut off and are drained, in a cluster with three workers
 	$(WITH_OPENBAO) scripts/requirements.ts e2e
 	$(WITH_OPENBAO) scripts/run-tests.ts nodes $(call selected,all)
-long-files: packages ## Lists the long test files of today's turn; LONG=1 to 4, or all, those of others
+long-files: packages ## Lists the long test files of today's turn; LONG=1 to 8, or all, those of others
 	@node scripts/long-files.ts "$${LONG:-today}"
 
 .PHONY: simulation simulate oracles

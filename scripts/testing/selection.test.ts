@@ -18,6 +18,8 @@ describe('the list of slow files', () => {
     'integration/e2e/operator/backups.test.ts',
     'integration/e2e/operator/upgrade-snapshots.test.ts',
     'integration/executor/released-backups.test.ts',
+    'integration/executor/retention.test.ts',
+    'integration/clone/fresh-copy.test.ts',
     'scripts/simulation/cases.test.ts',
   ])('keeps %s in every run', (file) => {
     expect(SLOW_FILES[file]).toBe('always');
@@ -72,14 +74,14 @@ describe('a run', () => {
   });
 });
 
-test.each(['0', '5', '1.0', 'ALL', 'gate', 'always'])('LONG=%s is refused', async (long) => {
+test.each(['0', '9', '1.0', 'ALL', 'gate', 'always'])('LONG=%s is refused', async (long) => {
   await expect(parseLong(long)).rejects.toThrow(
-    `LONG is ${long}. Give all, none, today, or a turn from 1 to 4.`,
+    `LONG is ${long}. Give all, none, today, or a turn from 1 to 8.`,
   );
 });
 
-test('a day has one turn, and four days have all', () => {
+test('a day has one turn, and eight days have all', () => {
   const at = (time: string) => turnAt(Date.parse(time) / 1_000);
   expect(at('2027-01-04T00:00:00Z')).toBe(at('2027-01-04T23:59:59Z'));
-  expect([4, 5, 6, 7].map((day) => at(`2027-01-0${day}T12:00:00Z`)).sort()).toEqual(TURNS);
+  expect([2, 3, 4, 5, 6, 7, 8, 9].map((day) => at(`2027-01-0${day}T12:00:00Z`)).sort()).toEqual(TURNS);
 });
