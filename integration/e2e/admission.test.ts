@@ -453,7 +453,7 @@ test('a stored cluster with an age in months can still be changed, and get a sta
     metadata,
   };
   // Earlier releases had no such rule.
-  const earlier = JSON.stringify(CRDS).replaceAll('"rule":"!self.matches(', '"rule":"true || self.matches(');
+  const earlier = JSON.stringify(CRDS).replaceAll('"] || !self.matches(', '"] || true || self.matches(');
   await kubectl('apply', JSON.parse(earlier) as unknown[], '--server-side', '--force-conflicts');
   await until('the earlier CRD is served', () => client.create(Cluster, stored));
   await kubectl('apply', CRDS, '--server-side', '--force-conflicts');

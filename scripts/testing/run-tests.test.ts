@@ -240,7 +240,7 @@ test('shards together run each file once, and one may have no file of a tier', (
 });
 
 test('a promise with a test in a long file is kept only when that file runs', () => {
-  const long = longFiles(1).find((file) => file.startsWith('integration/release/')) ?? '';
+  const long = longFiles(1).find((file) => file.startsWith('integration/')) ?? '';
   const paths = [join(dirname(long), 'short.test.js'), long];
   writeProject(Object.fromEntries(paths.map((path) => [path, `test('${ID}: holds', () => {});`])), {
     displayName: 'integration',
