@@ -4,6 +4,7 @@ import { PersistentVolumeClaim, Secret, StatefulSet } from '../../kube/kinds.ts'
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { releaseClusters } from '../run/stop.ts';
 import { afterEachWrite, OperatorFixture } from '../testing/operator-fixture.ts';
+import { rememberOrphaning } from './deletion.ts';
 
 const BAO = { namespace: 'team', name: 'bao' };
 const DATA = ['PersistentVolumeClaim team/data-bao-0', 'Secret team/bao-ca', 'Secret team/bao-unseal-key'];
@@ -80,6 +81,24 @@ test.each<[string, (kube: OperatorFixture) => unknown]>([
   await kube.reconcile('bao');
   expect([dataIn(kube), finalizersIn(kube).filter((name) => name !== 'orphan')]).toEqual([DATA, []]);
 });
+
+test.each([
+  [['orphan'], DATA],
+  [['foregroundDeletion'], []],
+])(
+  '%j counts if only the watch has seen it, and all objects still have their owner',
+  async (finalizers, left) => {
+    const kube = await running();
+    const { metadata } = kube.api.delete(OpenBaoClusters, BAO);
+    const seen = { metadata: { ...metadata, finalizers } } as never;
+    const onChange = rememberOrphaning(kube.operator);
+    onChange(seen, undefined);
+    onChange(kube.get(OpenBaoClusters, 'bao'), seen);
+    expect(await deleted(kube)).toEqual(left);
+    onChange(undefined, seen);
+    expect(kube.operator.orphaning.size).toBe(0);
+  },
+);
 
 test("a user's own key, and the volume of a cluster that is called like a set, stay", async () => {
   const kube = await running();

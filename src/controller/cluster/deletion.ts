@@ -7,6 +7,7 @@ import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { matches } from '../../kube/apply.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
+import type { OnChange } from '../../kube/informer.ts';
 import { PersistentVolumeClaim, Secret, Service, StatefulSet } from '../../kube/kinds.ts';
 import { isOwnedBy, type Kind, type KubeObject, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
@@ -66,8 +67,24 @@ export async function finalizeCluster(
   await releaseCluster(client, cluster, signal);
 }
 
+/**
+ * Watches for `--cascade=orphan`. Its finalizer may be gone before the next reconcile, and leave no trace: Kubernetes misses objects that
+ * are new, and a running reconcile adopts the others again.
+ */
+export function rememberOrphaning({ orphaning }: Operator): OnChange<OpenBaoCluster> {
+  return (now, before) => {
+    if (now === undefined) orphaning.delete(before?.metadata.uid ?? '');
+    else if (now.metadata.deletionTimestamp !== undefined && hasFinalizer(now, 'orphan'))
+      orphaning.add(now.metadata.uid);
+  };
+}
+
 /** Whether it was deleted with `--cascade=orphan`. Kubernetes removes that finalizer once the objects have lost their owner. */
-async function isOrphaning({ client }: Operator, cluster: Cluster, signal: AbortSignal): Promise<boolean> {
+async function isOrphaning(
+  { client, orphaning }: Operator,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<boolean> {
   const { namespace, internal, cluster: name } = namesOf(cluster);
   const objects = [
     await client.get(Service, { namespace, name: internal }, signal),
@@ -77,7 +94,7 @@ async function isOrphaning({ client }: Operator, cluster: Cluster, signal: Abort
   ];
   const isOrphan = (object: Stored<KubeObject> | undefined): boolean =>
     object !== undefined && isPartOf(name, object) && !isOwnedBy(cluster, object);
-  return hasFinalizer(cluster, 'orphan') || objects.some(isOrphan);
+  return hasFinalizer(cluster, 'orphan') || orphaning.has(cluster.metadata.uid) || objects.some(isOrphan);
 }
 
 /** StatefulSets go first, since they would create the claims again. Keys go last: a volume is useless without them. */

@@ -48,6 +48,8 @@ export interface Operator {
   readonly progressDeadline: ProgressDeadline;
   /** UIDs of the clusters whose Secrets this process has checked for the owners of earlier releases. */
   readonly disowned: Set<string>;
+  /** UIDs of the clusters that this process has seen being deleted with `--cascade=orphan`. */
+  readonly orphaning: Set<string>;
   readonly tokenIssuer: TokenIssuerReader;
   readonly log: Logger;
   readonly now: () => Date;

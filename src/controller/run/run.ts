@@ -27,6 +27,7 @@ import type { Logger } from '../../telemetry/log.ts';
 import { createMetrics } from '../../telemetry/metrics.ts';
 import { serveTelemetry, telemetryPort } from '../../telemetry/server.ts';
 import { resumeAll } from '../cluster/backup/resume.ts';
+import { rememberOrphaning } from '../cluster/deletion.ts';
 import { reconcileCluster } from '../cluster/reconcile.ts';
 import { MaintenanceSchedule } from '../model/maintenance-schedule.ts';
 import type { Operator } from '../model/operator.ts';
@@ -105,11 +106,13 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
     maintenanceSchedule: new MaintenanceSchedule(),
     progressDeadline: new ProgressDeadline(),
     disowned: new Set(),
+    orphaning: new Set(),
     connect: (target) => new OpenBaoClient(operator, target),
     tokenIssuer: new TokenIssuerReader(client, () => new Date()),
     now: () => new Date(),
     started: new Date(),
   };
+  clusters.onChange(rememberOrphaning(operator));
   registerClusterMetrics(metrics.registry, () => clusters.list(), operator.now);
   let synced = false;
   const server = await serveTelemetry({

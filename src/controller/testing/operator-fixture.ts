@@ -127,6 +127,7 @@ export class OperatorFixture extends ApiFixture {
       maintenanceSchedule: new MaintenanceSchedule(),
       progressDeadline: new ProgressDeadline(),
       disowned: new Set(),
+      orphaning: new Set(),
       log: pino({ level: 'silent' }),
       tokenIssuer: new TokenIssuerReader(client, () => NOW),
       now: () => new Date(clock.now()),
