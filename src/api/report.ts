@@ -1,5 +1,7 @@
 import { wouldDeleteSchema } from './would-delete.ts';
 import * as z from 'zod';
+import { choiceSchema } from './candidates.ts';
+import { lossListSchema } from './losses.ts';
 import { productSchema } from './product.ts';
 import { protectionSchema, splitPoliciesSchema } from './protection.ts';
 import { parseJson } from '../base/json.ts';
@@ -92,6 +94,8 @@ const heldSchema = z.object({
   key: z.string(),
   /** Key of the last backup that has the lost data. */
   lastGood: z.string().optional(),
+  // All that accepting `key` gives up. Missing from older executors.
+  ...lossListSchema.shape,
 });
 
 const doubtSchema = z.object({
@@ -106,6 +110,8 @@ const verdictSchema = z.object({
   latest: z.string(),
   /** The first reason for which a restore of it is refused. */
   doubt: doubtSchema.optional(),
+  // With a doubt. Missing from older executors.
+  ...choiceSchema.shape,
 });
 
 const serverSchema = z.object({
@@ -217,10 +223,12 @@ const resultSchema = z.looseObject({
   server: serverSchema.optional().catch(undefined),
   /** What the bucket has of the cluster. */
   inventory: inventorySchema.optional().catch(undefined),
-  /** What `latest` means in the bucket. Missing if it has no usable backup, and from older executors. */
+  /** What `latest` means in the bucket. A command on one backup reports it only with a doubt. Missing without a backup, and from older executors. */
   verdict: verdictSchema.optional().catch(undefined),
   /** Why retention deletes nothing until a person accepts what it has seen. */
   held: heldSchema.optional().catch(undefined),
+  /** Losses within single engines whose last good backup `keepLostFor` keeps. They need no person. */
+  keptLosses: lossListSchema.optional().catch(undefined),
   /** The newest backups, newest first. */
   recent: z.array(backupSchema).readonly().optional().catch(undefined),
   /** The stored backup that was read to its end and verified. */

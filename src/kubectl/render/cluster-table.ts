@@ -3,7 +3,7 @@ import { joinWords, toned, type Words } from '../../base/words.ts';
 import { flagsTo } from '../connection/access.ts';
 import type { Overview } from '../diagnosis/overview.ts';
 import { noteUnchecked } from './attention.ts';
-import { ageOf } from './age.ts';
+import { ageOf } from '../../base/age.ts';
 
 const HEADING = ['NAMESPACE', 'NAME', 'READY', 'VERSION', 'BACKUP', 'STATE'];
 

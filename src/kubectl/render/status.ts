@@ -8,7 +8,7 @@ import { joinWords, type Words } from '../../base/words.ts';
 import { printable, wrap } from '../../base/layout.ts';
 import type { Backups, Overview, ShownMember } from '../diagnosis/overview.ts';
 import { describeAttention, describeHints, describeUnchecked } from './attention.ts';
-import { ageOf } from './age.ts';
+import { ageOf } from '../../base/age.ts';
 
 /** Width of the label column. */
 const LABEL = 10;

@@ -1,0 +1,70 @@
+/** What the newest backup lacks. An offer to accept that backup lists all of it. */
+import * as z from 'zod';
+import { printable } from '../base/layout.ts';
+import { formatTime } from '../base/units.ts';
+import { joinWords, paragraph, type Words } from '../base/words.ts';
+
+const lossSchema = z.object({
+  what: z.string().describe('What is lost, with its kind and size.'),
+  engine: z
+    .string()
+    .optional()
+    .describe('Start of the UUID of the secrets engine, if the loss is within one.'),
+  backup: z.string().optional().describe('ID of the last backup that has the data, if that still exists.'),
+  until: z
+    .string()
+    .meta({ format: 'date-time' })
+    .optional()
+    .describe('With keepLostFor: until when that backup is kept.'),
+});
+
+/** The fields of a report or a status that list losses. */
+export const lossListSchema = z.object({
+  losses: z.array(lossSchema).optional().describe('What is lost. Each secrets engine is named once.'),
+  moreLosses: z.int().min(0).optional().describe('Number of further losses that did not fit.'),
+});
+
+/** One thing that the newest backup lacks. */
+export type ReportedLoss = z.output<typeof lossSchema>;
+/** See {@link lossListSchema}. */
+export type LossList = z.output<typeof lossListSchema>;
+
+/** A list with only its first losses, and the number of the others. */
+export function firstLosses<T extends LossList>(list: T, count: number): T {
+  const { losses = [], moreLosses = 0 } = list;
+  if (losses.length <= count) return list;
+  return { ...list, losses: losses.slice(0, count), moreLosses: moreLosses + losses.length - count };
+}
+
+/** One loss in words, with the backup that has its data. */
+export function describeLostData({ what, backup, until }: ReportedLoss): string {
+  const kept = until === undefined ? '' : `, and is kept until ${formatTime(new Date(until))}`;
+  return printable(backup === undefined ? what : `${what} (backup ${backup} has it${kept})`);
+}
+
+/** The losses for a sentence: `a; b; and 3 more`. */
+export function lossesInOneLine({ losses = [], moreLosses = 0 }: LossList): string {
+  return [...losses.map(describeLostData), ...(moreLosses > 0 ? [`and ${moreLosses} more`] : [])].join('; ');
+}
+
+/** The backups with lost data, each once. `compare` of one with the newest backup names the paths of the engines. */
+export function backupsWithLostData({ losses = [] }: LossList): string[] {
+  return [...new Set(losses.flatMap(({ backup }) => backup ?? []))];
+}
+
+/**
+ * One line for each loss, and then the commands that name their paths.
+ * @param compareCommand compares the backup with this ID with the newest one
+ */
+export function describeLosses(list: LossList, compareCommand: (id: string) => string): Words {
+  const { losses = [], moreLosses = 0 } = list;
+  const commands = backupsWithLostData(list).map((id) => `    ${compareCommand(id)}`);
+  return joinWords(
+    [
+      ...losses.map((loss) => paragraph('  - ', describeLostData(loss))),
+      ...(moreLosses > 0 ? [`  - and ${moreLosses} more, which list shows`] : []),
+      ...(commands.length > 0 ? ['  To see the paths and secrets that differ:', ...commands] : []),
+    ],
+    '\n',
+  );
+}
