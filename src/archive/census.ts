@@ -1,5 +1,14 @@
+import { hasAt } from './key-patterns.ts';
+import {
+  LastingCounter,
+  lastingTestOf,
+  UUID_LENGTH,
+  type LastingContents,
+  type LastingTest,
+} from './lasting.ts';
+
 /** What one secrets engine has stored. */
-export interface EngineContents {
+export interface EngineContents extends LastingContents {
   /** The mount's `uuid` in `sys/mounts`. */
   readonly id: string;
   /** Storage ID of its namespace; absent in the root namespace. */
@@ -34,23 +43,12 @@ const CUBBYHOLE = /^(?![0-9a-f]{24})[0-9A-Za-z]{24}\//;
 const WORDS = /^[A-Z]{0,3}[a-z]{3,}(?:[A-Z]{1,3}[a-z]{3,})*[A-Z]{0,3}\d{0,4}\//;
 /** The cubbyhole of a token with a custom ID is named by a SHA-1. */
 const HASHED_CUBBYHOLE = /^[0-9a-f]{40}\//;
-/** KV version 2 stores everything below a second UUID. */
-const UUID_FOLDER_BYTES = 37;
 
 const METADATA = Buffer.from('/metadata/');
 const VERSIONS = Buffer.from('/versions/');
 const CERTS = Buffer.from('certs/');
 const REVOKED = Buffer.from('revoked/');
 const ISSUERS = Buffer.from('config/issuers');
-
-/** Whether `key` has these bytes at an index. Unlike `subarray`, it allocates nothing. */
-export function hasAt(key: Buffer, part: Buffer, at = 0): boolean {
-  if (key.length < at + part.length) return false;
-  for (let index = part.length - 1; index >= 0; index -= 1) {
-    if (key[at + index] !== part[index]) return false;
-  }
-  return true;
-}
 
 /** The mount table that lists an engine. Vault stores each table as one encrypted entry, so there it is unknown. */
 type MountTable = 'mounts' | 'local-mounts';
@@ -60,6 +58,7 @@ class EngineCounter {
   readonly #name: Pick<EngineContents, 'id' | 'namespace' | 'sealable'>;
   readonly #isLocal: boolean;
   readonly #counts = { entries: 0, certificates: 0, secrets: 0, versions: 0 };
+  readonly #lasting = new LastingCounter();
   #isCubbyhole: boolean;
   #hasOnlyWords = true;
   #isPki = false;
@@ -73,18 +72,26 @@ class EngineCounter {
   /** Undefined for the cubbyhole engine. */
   get contents(): EngineContents | undefined {
     if (this.#isCubbyhole && !this.#hasOnlyWords) return undefined;
-    return { ...this.#name, ...this.#counts, ...(!this.#isPki && { certificates: 0 }) };
+    const counts = { ...this.#counts, ...(!this.#isPki && { certificates: 0 }) };
+    // A manifest has no room for a fourth count beside those of KV version 2.
+    const withSecrets = counts.secrets + counts.versions > 0 && {
+      lasting: counts.entries - counts.certificates,
+    };
+    return { ...this.#name, ...counts, ...this.#lasting.contents(counts.entries), ...withSecrets };
   }
 
   /** @param at where the engine's own part of the key begins */
   add(key: Buffer, at: number): void {
     this.#counts.entries += 1;
     this.#isCubbyhole &&= this.#addPossibleCubbyhole(key.toString('latin1', at, at + 41));
-    const folder = at + UUID_FOLDER_BYTES - 1;
+    const folder = at + UUID_LENGTH;
     if (hasAt(key, VERSIONS, folder)) this.#counts.versions += 1;
     else if (hasAt(key, METADATA, folder)) this.#counts.secrets += 1;
     else if (hasAt(key, CERTS, at) || hasAt(key, REVOKED, at)) this.#counts.certificates += 1;
-    else if (key.length === at + ISSUERS.length) this.#isPki ||= hasAt(key, ISSUERS, at);
+    else {
+      this.#isPki ||= key.length === at + ISSUERS.length && hasAt(key, ISSUERS, at);
+      this.#lasting.add(key, at);
+    }
   }
 
   /** Returns whether a cubbyhole can have this key. */
@@ -98,6 +105,7 @@ class EngineCounter {
 export class Census {
   readonly #engines: EngineContents[] = [];
   readonly #tables = new Map<string, MountTable>();
+  readonly #lasting = { entries: 0, mounts: 0 };
   #entries = 0;
   #mounts = 0;
   #sealableNamespaces = 0;
@@ -106,11 +114,18 @@ export class Census {
   #group: Buffer | undefined;
   #engine: EngineCounter | undefined;
   #isData = true;
+  #isLasting: LastingTest | undefined;
 
   /** Totals so far. */
   get contents(): StateContents {
     const open = this.#engine?.contents;
     return { entries: this.#entries + (open?.entries ?? 0), mounts: this.#mounts + (open ? 1 : 0) };
+  }
+
+  /** Totals so far of what lasts: in engines, policies and auth methods. `mounts` are the engines with user data. */
+  get lasting(): StateContents {
+    const open = this.#engine?.contents?.lasting ?? 0;
+    return { entries: this.#lasting.entries + open, mounts: this.#lasting.mounts + Math.sign(open) };
   }
 
   /** Engines so far, without cubbyholes. */
@@ -127,8 +142,10 @@ export class Census {
   /** Counts the next key. */
   add(key: Buffer): void {
     if (this.#group === undefined || !hasAt(key, this.#group)) this.#beginGroup(key);
-    if (this.#engine) this.#engine.add(key, this.#group?.length ?? 0);
+    const at = this.#group?.length ?? 0;
+    if (this.#engine) this.#engine.add(key, at);
     else if (this.#isData) this.#entries += 1;
+    if (this.#isLasting?.(key, at)) this.#lasting.entries += 1;
   }
 
   #beginGroup(key: Buffer): void {
@@ -137,6 +154,7 @@ export class Census {
     const isFolder = slash !== undefined;
     this.#group = isFolder && area !== 'core' ? Buffer.from(prefix, 'latin1') : undefined;
     this.#isData = !(isFolder && /^sys\/(expire|token)$/.test(`${area}/${name}`));
+    this.#isLasting = lastingTestOf({ area, name, isFolder });
     if (area === 'core') this.#readCore(namespace, name, key.toString('latin1', prefix.length, 512));
     else if (area === 'logical' && isFolder) this.#beginEngine(namespace, name);
   }
@@ -164,6 +182,8 @@ export class Census {
     if (engine === undefined) return;
     this.#entries += engine.entries;
     this.#mounts += 1;
+    this.#lasting.entries += engine.lasting;
+    this.#lasting.mounts += Math.sign(engine.lasting);
     if (this.#engines.length < MAX_ENGINES) this.#engines.push(engine);
   }
 }

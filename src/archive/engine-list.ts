@@ -1,44 +1,99 @@
 import type { EngineContents } from './census.ts';
+import { codeOfKind, kindOfCode, type EngineKind } from './engine-kinds.ts';
 
 /** What retention compares of one engine. */
 export interface EngineCounts {
-  /** Without issued certificates. */
+  /** Only from {@link parseLastingList}, and only where the storage keys show it. */
+  readonly kind?: EngineKind;
+  /** Without issued certificates. From {@link parseLastingList}, only what lasts. */
   readonly entries: number;
   readonly secrets: number;
   readonly versions: number;
 }
 
-/** Engines in one manifest. At up to 36 bytes each, it stays below the 64 KiB that every release reads. */
+/** Engines in one manifest. At up to 37 bytes each in both lists, it stays below the 64 KiB that every release reads. */
 export const MAX_LISTED_ENGINES = 1_500;
 
 const ID_LENGTH = 8;
 const ITEM = /^([\w-]{1,8}):(\d+)(?::(\d+):(\d+))?$/;
+const LASTING_ITEM = /([A-Za-z])(\d*)/gy;
+
+type Listable = Pick<EngineContents, 'id' | 'entries' | 'certificates' | 'secrets' | 'versions'>;
+
+/** The largest engines first, each with its entries as they are listed. */
+function listed<Engine extends Listable>(engines: readonly Engine[]): Engine[] {
+  return engines
+    .map((engine) => ({ ...engine, entries: engine.entries - engine.certificates }))
+    .sort((a, b) => b.entries - a.entries)
+    .slice(0, MAX_LISTED_ENGINES);
+}
 
 /**
  * The largest engines as a manifest lists them: `<id>:<entries>`, for KV version 2 `<id>:<entries>:<secrets>:<versions>`, separated by
  * spaces. IDs are cut to eight characters. One string takes a quarter of the space of indented JSON.
  */
-export function formatEngineList(engines: readonly EngineContents[]): string {
-  return engines
-    .map((engine) => ({ ...engine, entries: engine.entries - engine.certificates }))
-    .sort((a, b) => b.entries - a.entries)
-    .slice(0, MAX_LISTED_ENGINES)
+export function formatEngineList(engines: readonly Listable[]): string {
+  return listed(engines)
     .map(({ id, entries, secrets, versions }) =>
       [id.slice(0, ID_LENGTH), entries, ...(secrets + versions > 0 ? [secrets, versions] : [])].join(':'),
     )
     .join(' ');
 }
 
+/**
+ * What lasts of the engines of {@link formatEngineList}, in the same order and without separators: a letter for the kind, then the count
+ * if it differs from that list's. `kt3k0` is a KV engine of version 2, a transit engine with three keys, and an empty KV engine.
+ */
+export function formatLastingList(engines: readonly EngineContents[]): string {
+  return listed(engines)
+    .map(({ kind, lasting, entries }) => `${codeOfKind(kind)}${lasting === entries ? '' : lasting}`)
+    .join('');
+}
+
 /** The engines of a list by their short IDs; undefined if there is no list, or it is malformed. */
 export function parseEngineList(list: string | undefined): ReadonlyMap<string, EngineCounts> | undefined {
+  const items = parseItems(list);
+  return items && byId(items);
+}
+
+/**
+ * The engines of {@link parseEngineList} in the same order, each with its kind and with the entries that last: 0 without user data.
+ * Undefined if a list is absent or malformed.
+ */
+export function parseLastingList(
+  contents:
+    | { readonly engines?: string | undefined; readonly lasting?: { readonly engines: string } | undefined }
+    | undefined,
+): ReadonlyMap<string, EngineCounts> | undefined {
+  const [items, list] = [parseItems(contents?.engines), contents?.lasting?.engines];
+  if (items === undefined || list === undefined) return undefined;
+  const lasting = [...list.matchAll(LASTING_ITEM)];
+  if (lasting.length !== items.length || lasting.map(([text]) => text).join('') !== list) return undefined;
+  return byId(
+    items.map(([id, counts], at) => {
+      const [, code = '', entries = ''] = lasting[at] ?? [];
+      const kind = kindOfCode(code);
+      return [id, { ...counts, ...(kind && { kind }), ...(entries !== '' && { entries: Number(entries) }) }];
+    }),
+  );
+}
+
+type Item = readonly [id: string, counts: EngineCounts];
+
+function parseItems(list: string | undefined): Item[] | undefined {
   if (list === undefined) return undefined;
-  const engines = new Map<string, EngineCounts>();
+  const items: Item[] = [];
   for (const item of list.split(' ').filter(Boolean)) {
     const [, id, entries, secrets = 0, versions = 0] = ITEM.exec(item) ?? [];
     if (id === undefined) return undefined;
-    // Of two engines with the same short ID, the larger one is compared.
-    if (engines.has(id)) continue;
-    engines.set(id, { entries: Number(entries), secrets: Number(secrets), versions: Number(versions) });
+    items.push([id, { entries: Number(entries), secrets: Number(secrets), versions: Number(versions) }]);
   }
+  return items;
+}
+
+function byId(items: readonly Item[]): ReadonlyMap<string, EngineCounts> {
+  const engines = new Map<string, EngineCounts>();
+  // Of two engines with the same short ID, the larger one is compared.
+  for (const [id, counts] of items) if (!engines.has(id)) engines.set(id, counts);
   return engines;
 }

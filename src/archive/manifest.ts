@@ -3,7 +3,7 @@ import { productSchema } from '../api/product.ts';
 import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import type { VerifiedArchive } from './archive.ts';
-import { formatEngineList } from './engine-list.ts';
+import { formatEngineList, formatLastingList } from './engine-list.ts';
 import { BACKUP_KINDS } from './keys.ts';
 import { about } from './backup-names.ts';
 
@@ -43,6 +43,18 @@ export const manifestSchema = z.object({
       certificates: count.optional().catch(undefined),
       /** Counts per secrets engine, as {@link formatEngineList} writes them; absent in backups of earlier releases. */
       engines: z.string().optional().catch(undefined),
+      /** Only the user data that the server never removes by itself; absent in backups of earlier releases. */
+      lasting: z
+        .object({
+          /** Of secrets engines, policies that are not built in, and the roles, users, groups and certificates of auth methods. */
+          entries: count,
+          /** Secrets engines with user data, in all namespaces. */
+          mounts: count,
+          /** Kind and count of each engine of `contents.engines`, as {@link formatLastingList} writes them. */
+          engines: z.string(),
+        })
+        .optional()
+        .catch(undefined),
     })
     .optional()
     .catch(undefined),
@@ -127,6 +139,7 @@ export function describeArchive(
     members,
     membersIndex,
     contents,
+    lasting,
     engines = [],
     sealKeyId,
     rootKeyId,
@@ -142,6 +155,7 @@ export function describeArchive(
       mounts: contents.mounts - engines.filter(({ sealable }) => sealable).length,
       certificates: engines.reduce((sum, { certificates }) => sum + certificates, 0),
       engines: formatEngineList(engines),
+      ...(lasting && { lasting: { ...lasting, engines: formatLastingList(engines) } }),
     },
     seal: {
       type: sealType,

@@ -26,7 +26,10 @@ function engineKeys(random: Random): { keys: string[]; counts: Partial<EngineCon
       keys: [`${inner}/salt`, ...secrets, ...versions],
       counts: { secrets: secrets.length, versions: versions.length },
     },
-    { keys: ['config/issuers', ...certs], counts: { certificates: certs.length } },
+    {
+      keys: ['config/issuers', 'config/keys', `config/key/${inner}`, ...certs],
+      counts: { certificates: certs.length, kind: 'pki', lasting: 3 },
+    },
     { keys: ['plain', ...certs], counts: {} },
     { keys: names(random, `${random.bytes(12).toString('hex')}/`, 1), counts: {} },
   ]);
@@ -38,12 +41,15 @@ function generate(random: Random): { state: Buffer; expected: StateSummary } {
   const transient: string[] = [];
   const engines: EngineContents[] = [];
   let sealableNamespaces = 0;
+  let policies = 0;
   for (const namespace of [undefined, ...random.list(0, 3, () => uuid(random))]) {
     const base = namespace === undefined ? '' : `namespaces/${namespace}/`;
     const sealable = namespace !== undefined && random.chance();
     if (sealable) data.push(`${base}core/keyring`, `${base}${ROOT_KEY}`);
     sealableNamespaces += Number(sealable);
-    data.push(...names(random, `${base}sys/policy/`), ...names(random, `${base}auth/${uuid(random)}/`));
+    const ownPolicies = names(random, `${base}sys/policy/`);
+    policies += ownPolicies.length;
+    data.push(...ownPolicies, ...names(random, `${base}auth/${uuid(random)}/`));
     const cubbyhole = `${base}logical/${uuid(random)}/Z${random.text('aB3', 23, 23)}/`;
     transient.push(
       ...[cubbyhole, `${base}sys/token/`, `${base}sys/expire/`].flatMap((each) => names(random, each)),
@@ -58,6 +64,7 @@ function generate(random: Random): { state: Buffer; expected: StateSummary } {
         ...(namespace && { namespace }),
         sealable,
         entries: keys.length,
+        lasting: keys.length,
         ...none,
         ...counts,
       });
@@ -69,9 +76,10 @@ function generate(random: Random): { state: Buffer; expected: StateSummary } {
     .sort()
     .map((key) => stateEntry(key, key === ROOT_KEY ? blob : random.bytes(random.pick([0, 20, 200]))));
   const contents = { entries: data.length, mounts: engines.length };
+  const lasting = { ...contents, entries: engines.reduce((sum, engine) => sum + engine.lasting, policies) };
   return {
     state: Buffer.concat(state),
-    expected: { contents, engines: byId(engines), sealableNamespaces, rootKeyId },
+    expected: { contents, lasting, engines: byId(engines), sealableNamespaces, rootKeyId },
   };
 }
 

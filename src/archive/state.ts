@@ -1,4 +1,5 @@
-import { Census, hasAt, type EngineContents, type StateContents } from './census.ts';
+import { Census, type EngineContents, type StateContents } from './census.ts';
+import { hasAt } from './key-patterns.ts';
 import { bytesField, varintAt } from './protobuf.ts';
 import { sealKeyId } from './seal.ts';
 
@@ -24,6 +25,8 @@ const ROOT_KEY = Buffer.from('core/hsm/barrier-unseal-keys');
 /** The contents of `state.bin`. All fields are absent if its format is unknown. */
 export interface StateSummary {
   readonly contents?: StateContents | undefined;
+  /** Totals of the user data that the server never removes by itself. `mounts` are the engines that have some. */
+  readonly lasting?: StateContents;
   /** Secrets engines that have stored something, in all namespaces, without cubbyholes. */
   readonly engines?: readonly EngineContents[];
   /** Namespaces with a seal of their own. */
@@ -56,9 +59,9 @@ export class StateReader {
   get summary(): StateSummary {
     const { contents } = this;
     if (contents === undefined) return {};
-    const { engines, sealableNamespaces } = this.#census;
+    const { lasting, engines, sealableNamespaces } = this.#census;
     const rootKeyId = this.#rootKeyId;
-    return { contents, engines, sealableNamespaces, ...(rootKeyId !== undefined && { rootKeyId }) };
+    return { contents, lasting, engines, sealableNamespaces, ...(rootKeyId !== undefined && { rootKeyId }) };
   }
 
   /** Takes the next bytes. Returns those that are processed; the rest comes with the next call. */

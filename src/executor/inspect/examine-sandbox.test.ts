@@ -5,7 +5,7 @@ import { aManifest } from '../../archive/testing/manifest.ts';
 import { checkEngines } from './examine-sandbox.ts';
 import { requireSecret } from './known-secret.ts';
 
-const counts = { sealable: false, entries: 5, certificates: 0, secrets: 0, versions: 0 };
+const counts = { sealable: false, entries: 5, certificates: 0, lasting: 0, secrets: 0, versions: 0 };
 const backup = {
   engines: [
     { id: 'kv', ...counts },

@@ -1,0 +1,127 @@
+/** Counts what lasts: user data that the server never removes by itself. Only a fall of these counts is a loss. */
+import type { EngineKind } from './engine-kinds.ts';
+import {
+  LAYOUTS,
+  ONE_TIME_PASSWORD,
+  SALT,
+  TRANSIT_ARCHIVE,
+  TRANSIT_KEY,
+  WAL_ENTRY,
+  type Layout,
+} from './engine-layouts.ts';
+import { KeyPatterns } from './key-patterns.ts';
+
+/** What lasts of one secrets engine. */
+export interface LastingContents {
+  /** Absent if the keys do not show it. */
+  readonly kind?: EngineKind;
+  /** Entries that last, or keys of transit; 0 without user data. */
+  readonly lasting: number;
+}
+
+/** KV version 2 stores everything below a second UUID. This is the index of the slash after it. */
+export const UUID_LENGTH = 36;
+
+const patternsOf = ({ data, settings, uncounted }: Layout): string[] => [...data, ...settings, ...uncounted];
+const ENGINE_KEYS = new KeyPatterns([WAL_ENTRY, ...LAYOUTS.flatMap(patternsOf)]);
+
+const KV2_EVIDENCE = ['/upgrading', '/policy/metadata'];
+/** What KV version 2 stores after its UUID, besides secrets. */
+const KV2_OWN = [...KV2_EVIDENCE, '/archive/metadata', '/config', '/salt'];
+const KV2_KEYS = new KeyPatterns(KV2_OWN);
+
+/** Bounds memory: so many names of `archive/` and `policy/` are compared. */
+const SAMPLED_NAMES = 64;
+
+/** Infers the kind of one engine from its keys, and counts what lasts of them. */
+export class LastingCounter {
+  readonly #matches = new Map<string, number>();
+  readonly #archives: string[] = [];
+  #pairs = 0;
+
+  /**
+   * Takes the next key, in sorted order. Secrets of KV version 2 and certificates may be left out.
+   * @param at where the engine's own part of the key begins
+   */
+  add(key: Buffer, at: number): void {
+    const pattern = ENGINE_KEYS.match(key, at) ?? KV2_KEYS.match(key, at + UUID_LENGTH);
+    if (pattern === undefined) return;
+    const earlier = this.#count(pattern);
+    this.#matches.set(pattern, earlier + 1);
+    if (earlier >= SAMPLED_NAMES || (pattern !== TRANSIT_ARCHIVE && pattern !== TRANSIT_KEY)) return;
+    const name = key.toString('latin1', at + pattern.indexOf('<'));
+    if (pattern === TRANSIT_ARCHIVE) this.#archives.push(name);
+    else if (this.#archives.includes(name)) this.#pairs += 1;
+  }
+
+  /**
+   * What lasts of the keys so far.
+   * @param entries all keys of the engine, also those that were left out
+   */
+  contents(entries: number): LastingContents {
+    if (this.#count(...KV2_EVIDENCE) > 0)
+      return { kind: 'kv2', lasting: entries > this.#count(...KV2_OWN) ? entries : 0 };
+    const settled = entries - this.#count(WAL_ENTRY);
+    const layout = LAYOUTS.find((each) => this.#isOf(each, settled));
+    if (layout === undefined)
+      return { lasting: settled - (this.#matches.has(SALT) ? this.#count(ONE_TIME_PASSWORD) : 0) };
+    const data = this.#count(...layout.data);
+    return { kind: layout.kind, lasting: data > 0 ? data + this.#count(...layout.settings) : 0 };
+  }
+
+  #isOf(layout: Layout, entries: number): boolean {
+    const names = Math.min(SAMPLED_NAMES, Math.max(this.#count(TRANSIT_ARCHIVE), this.#count(TRANSIT_KEY)));
+    return layout.isShown({
+      has: (pattern) => this.#matches.has(pattern),
+      hasNoOthers: this.#count(...patternsOf(layout)) === entries,
+      // Half is enough: a snapshot can fall between the two writes of a key, and must not double the count then.
+      hasKeyPairs: this.#pairs > 0 && this.#pairs * 2 >= names,
+    });
+  }
+
+  #count(...patterns: readonly string[]): number {
+    return patterns.reduce((sum, pattern) => sum + (this.#matches.get(pattern) ?? 0), 0);
+  }
+}
+
+/** Whether a key lasts, by its part from an index on. */
+export type LastingTest = (key: Buffer, at: number) => boolean;
+
+const BUILT_IN_POLICIES = new KeyPatterns([
+  'control-group',
+  'default',
+  'default-ceiling',
+  'response-wrapping',
+]);
+/** `struct/map/` has the teams and users of GitHub. */
+const AUTH_DATA = new KeyPatterns([
+  'role/*',
+  'roles/*',
+  'cel/role/*',
+  'user/*',
+  'group/*',
+  'cert/*',
+  'struct/map/*',
+]);
+
+const isAuthData: LastingTest = (key, at) => AUTH_DATA.match(key, at) !== undefined;
+const SYSTEM_FOLDERS = new Map<string, LastingTest>([
+  ['policy', (key, at) => BUILT_IN_POLICIES.match(key, at) === undefined],
+  ['password_policy', () => true],
+  ['token', isAuthData],
+]);
+
+/** The first two segments of a key within its namespace. */
+interface Place {
+  readonly area: string | undefined;
+  readonly name: string;
+  /** Whether more segments follow. */
+  readonly isFolder: boolean;
+}
+
+/** The test for the keys of a folder outside of secrets engines; undefined if none of them counts. */
+export function lastingTestOf({ area, name, isFolder }: Place): LastingTest | undefined {
+  if (!isFolder) return undefined;
+  if (area === 'auth') return isAuthData;
+  return area === 'sys' ? SYSTEM_FOLDERS.get(name) : undefined;
+}
