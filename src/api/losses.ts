@@ -38,8 +38,8 @@ export function firstLosses<T extends LossList>(list: T, count: number): T {
 
 /** One loss in words, with the backup that has its data. */
 export function describeLostData({ what, backup, until }: ReportedLoss): string {
-  const kept = until === undefined ? '' : `, and is kept until ${formatTime(new Date(until))}`;
-  return printable(backup === undefined ? what : `${what} (backup ${backup} has it${kept})`);
+  const kept = until === undefined ? '' : `, which is kept until ${formatTime(new Date(until))}`;
+  return printable(backup === undefined ? what : `${what}, last in backup ${backup}${kept}`);
 }
 
 /** The losses for a sentence: `a; b; and 3 more`. */

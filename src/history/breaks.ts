@@ -5,7 +5,7 @@ import { isOrdinary, type ListedBackup } from './backup.ts';
 import { byScope, type Break, type StoredBreak, type BreakMark, type History } from './history.ts';
 import { breakOfLoss, findLosses, isBack, isUndone, type Loss } from './content-breaks.ts';
 import { wasTest } from './earlier-releases.ts';
-import { findIdentityBreaks } from './identity-breaks.ts';
+import { findIdentityBreaks, lackedAfter } from './identity-breaks.ts';
 import {
   after,
   lineOf,
@@ -36,6 +36,13 @@ export function findBreaks(history: History, newest: ListedBackup, view: Viewpoi
   const found = [...identity, ...shown];
   const kept = new Set(found.flatMap(({ withData }) => withData));
   return [...found, ...stored.filter(({ lastGood }) => !kept.has(lastGood))].sort(byScope);
+}
+
+/** The first break of each engine, and of each other thing that is lacking. An engine can be lost in several counts, or in steps. */
+export function oncePerEngine(breaks: readonly Break[]): Break[] {
+  return [...Map.groupBy(breaks, ({ engine, lacks }) => engine?.id ?? lacks).values()].flatMap((group) =>
+    group.slice(0, 1),
+  );
 }
 
 /** Drops a loss of total entries once every engine that was lost with it is back. */
@@ -110,6 +117,7 @@ function breakIn(
   return {
     kind,
     message: `backup ${nameOf(firstBad ?? newest.key)} ${what} the older ${nameOf(lastGood)}`,
+    lacks: lackedAfter(kind, lastGood, firstBad),
     lastGood,
     firstBad,
     keepsAll,

@@ -66,6 +66,7 @@ function lossOf(good: Sample, bad: Sample, what: string, more: Partial<Break> = 
   const found = {
     kind: 'EntriesLost',
     message,
+    lacks: `${good.count - bad.count} of ${good.count} ${what}`,
     lastGood,
     firstBad,
     keepsAll: false,
@@ -109,11 +110,16 @@ function engineLoss(
   // KV version 2 always stores its configuration, so it is listed as long as it exists.
   const hasVanished = countOf(good.backup, id, 'secrets') > 0 && enginesOf(bad.backup)?.has(id) === false;
   const withData = [...new Set([good.backup.key, ...(last.count > 0 ? [previous.key] : [])])];
+  const lacks = `a secrets engine with ${good.count} ${measure} (UUID ${id})`;
   const message =
-    `a secrets engine with ${good.count} ${measure} (UUID ${id}) is ${hasVanished ? 'gone' : 'empty or gone'} in backup ${nameOf(bad.backup.key)}, ` +
+    `${lacks} is ${hasVanished ? 'gone' : 'empty or gone'} in backup ${nameOf(bad.backup.key)}, ` +
     `but the older ${nameOf(good.backup.key)} still has it`;
   const isListed = enginesOf(bad.backup)?.has(id) === true;
-  const more = { withData, engine: { id, hasVanished }, ...(bad.count === 0 && !isListed && { message }) };
+  const more = {
+    withData,
+    engine: { id, hasVanished },
+    ...(bad.count === 0 && !isListed && { message, lacks }),
+  };
   return lossOf(good, bad, `${measure} in the secrets engine with UUID ${id}`, more);
 }
 

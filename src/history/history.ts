@@ -23,6 +23,8 @@ export interface Break {
   readonly kind: (typeof BREAK_KINDS)[number];
   /** Names the first affected backup, what it lacks, and the last one before it. */
   readonly message: string;
+  /** What the later backups lack, as a noun: `a KV 2 engine with 10 secrets (UUID eb33d05a)`. */
+  readonly lacks: string;
   /** Key of the last backup before it. */
   readonly lastGood: string;
   /** Key of the first backup after it; absent if only a mark of an earlier release shows it. */
@@ -65,6 +67,8 @@ export interface Restore {
   readonly shownBy?: string | undefined;
   /** ID of the cluster afterwards, if the run saw that the old data is gone. */
   readonly clusterId?: string | undefined;
+  /** The addresses that it was sent to. Absent in a record of 0.3.0. */
+  readonly servers?: readonly string[] | undefined;
   /** For the mark of an earlier release: the servers that received it. */
   readonly addresses?: readonly string[] | undefined;
   /** Whether the record came from another store. */

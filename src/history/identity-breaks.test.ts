@@ -58,7 +58,8 @@ test.each(Object.entries(NEWEST))('%s is found until a person accepts it: %s', (
 
 test('a message names the first such backup and the last good one, so that it stays the same', () => {
   const days = ['A 500', 'A 700', 'A 310', 'A 320'].map((text, day) => backup(day, text));
-  const message = 'backup ns/bao/002 has Raft index 310, but the older ns/bao/001 has 700';
+  const message =
+    'backup ns/bao/002 has Raft index 310, but the older ns/bao/001 has 700. The servers seem to have gone back to an older disk';
   expect(findClusterLoss(days)).toMatchObject({ message, lastGood: 'ns/bao/001' });
   expect(findClusterLoss(days.slice(0, 3))?.message).toBe(message);
 });

@@ -2,7 +2,7 @@
 import { isOrdinary, type ListedBackup } from './backup.ts';
 import type { Break, History } from './history.ts';
 import { sinceTakeOver, type Line } from './line.ts';
-import { isOtherLog } from './raft-log.ts';
+import { isOtherLog, sharesNoMember } from './raft-log.ts';
 import { nameOf } from '../archive/backup-names.ts';
 
 /** The first break of each kind since the last acceptance or take-over. Only those end one: a log that grows brings nothing back. */
@@ -29,11 +29,24 @@ function breakOf(kind: Break['kind'], lastGood: string, firstBad: string, messag
   return {
     kind,
     message: `backup ${nameOf(firstBad)} ${message}`,
+    lacks: lackedAfter(kind, lastGood, firstBad),
     lastGood,
     firstBad,
     keepsAll: true,
     withData: [lastGood],
   };
+}
+
+/** What the backups after a break lack, if nothing more is known than its kind. */
+export function lackedAfter(kind: Break['kind'], lastGood: string, firstBad = lastGood): string {
+  const name = nameOf(lastGood, firstBad);
+  return {
+    OtherCluster: `all data of the other cluster that made ${name}`,
+    OtherServers: `what was written only to the servers that made ${name}`,
+    LogWentBack: `what was written before the Raft log went back after ${name}`,
+    SharedFolder: `the warning that the cluster of ${nameOf(firstBad)} uses this folder too`,
+    EntriesLost: `data that ${name} has`,
+  }[kind];
 }
 
 function breakAfterTakeOver(
@@ -95,14 +108,15 @@ function logWentBack(earlier: ListedBackup, later: ListedBackup): Break | undefi
   const isConcurrent = later.started < earlier.finished && earlier.started < later.finished;
   if (has >= had || isConcurrent || earlier.cluster.id !== later.cluster.id || !isComparable(earlier, later))
     return undefined;
-  const servers = isOtherLog(earlier, later)
-    ? '. They are of other servers: check that neither is a clone'
-    : '';
+  const cause =
+    isOtherLog(earlier, later) || sharesNoMember(earlier, later)
+      ? 'They are of other servers, so the index does not show which is right: check that neither is a clone'
+      : 'The servers seem to have gone back to an older disk';
   return breakOf(
     'LogWentBack',
     earlier.key,
     later.key,
-    `has Raft index ${has}, but the older ${nameOf(earlier.key)} has ${had}${servers}`,
+    `has Raft index ${has}, but the older ${nameOf(earlier.key)} has ${had}. ${cause}`,
   );
 }
 

@@ -17,6 +17,8 @@ export const startedSchema = z.object({
   takesOver: z.boolean().optional(),
   /** If that was not stated: the name of the pre-restore backup that shows it. */
   shownBy: line.optional(),
+  /** The addresses that the snapshot is sent to. */
+  servers: z.array(line).readonly().optional().catch(undefined),
   /** Set by `copy`, from the end of the restore or the mark of an earlier release. */
   clusterId: z.string().optional(),
   addresses: z.array(z.string()).readonly().optional(),

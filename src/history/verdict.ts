@@ -14,7 +14,7 @@ import { findBreaks } from './breaks.ts';
 import { wasTest, withoutLegacyCounts } from './earlier-releases.ts';
 import { predecessorsOn } from './identity-breaks.ts';
 import { byFinish, latestBackup, type LatestFilter } from './latest.ts';
-import { lineOf, type Viewpoint } from './line.ts';
+import { lineOf, sinceTakeOver, type Viewpoint } from './line.ts';
 import { isOtherLog } from './raft-log.ts';
 import { nameOf } from '../archive/backup-names.ts';
 
@@ -41,6 +41,11 @@ export interface Verdict {
   /** A restore of `latest` is refused for any of them. Other commands report them. */
   readonly doubts: readonly Doubt[];
   readonly breaks: readonly Break[];
+  /** The breaks and restores that are doubts. Restores come oldest first. */
+  readonly against: readonly Break[];
+  readonly restores: readonly Restore[];
+  /** The ordinary backups on the line of `latest` since the last acceptance or take-over. */
+  readonly open: readonly ListedBackup[];
   /** The backups of earlier clusters with the same name that no person has decided against. */
   readonly predecessors: readonly ListedBackup[];
 }
@@ -48,28 +53,35 @@ export interface Verdict {
 /** Finds the latest backup, and the doubts about it. */
 export function judge(history: History, query: LatestQuery): Verdict {
   const latest = latestBackup(history.backups, query.now, query);
-  if (latest === undefined) return { latest, doubts: [], breaks: [], predecessors: [] };
+  if (latest === undefined)
+    return { latest, doubts: [], breaks: [], against: [], restores: [], open: [], predecessors: [] };
   const { before } = query;
   const backups = history.backups.filter(({ started }) => before === undefined || started < before);
   const past = { ...history, backups: backups.map(withoutLegacyCounts) };
   const chosen = isChosenLater(history, latest, query) ? { ...query, accepted: latest.key } : query;
   const breaks = findBreaks(past, withoutLegacyCounts(latest), chosen);
+  const line = lineOf({ ...history, backups }, latest, chosen);
+  const against = breaks.filter((each) => !isRestoredSince(history, each, latest));
+  const restores = restoresAgainst(history, latest, query);
   const doubts = [
-    ...doubtsOfRestores(history, latest, restoresAgainst(history, latest, query)),
-    ...breaks
-      .filter((each) => !isRestoredSince(history, each, latest))
-      .map(({ kind, message, lastGood, firstBad }) => ({
-        reason: kind,
-        alternative: lastGood === latest.key ? firstBad : lastGood,
-        message,
-      })),
+    ...doubtsOfRestores(history, latest, restores),
+    ...against.map(({ kind, message, lastGood, firstBad }) => ({
+      reason: kind,
+      alternative: lastGood === latest.key ? firstBad : lastGood,
+      message,
+    })),
     ...doubtsOfOrigins({ ...history, backups }, latest, chosen),
   ];
   return {
     latest,
     doubts,
     breaks,
-    predecessors: predecessorsOn(lineOf({ ...history, backups }, latest, chosen), latest),
+    against,
+    restores,
+    open: sinceTakeOver(line.steps)
+      .map(({ backup }) => backup)
+      .filter(isOrdinary),
+    predecessors: predecessorsOn(line, latest),
   };
 }
 
@@ -78,10 +90,13 @@ export function judge(history: History, query: LatestQuery): Verdict {
  * it is empty: that is the backup of a cluster that was created again, and accepting it would hide the one with the secrets.
  */
 export function mayBeAccepted({ latest, doubts }: Pick<Verdict, 'latest' | 'doubts'>): boolean {
-  if (latest === undefined || doubts.some(({ reason }) => reason === 'Restored')) return false;
-  const engines = parseEngineList(latest.contents?.engines);
-  // A new server has one engine, `identity`, which has entries but no secrets.
-  return engines === undefined || engines.size > 1 || engines.values().some(({ secrets }) => secrets > 0);
+  return latest !== undefined && !seemsEmpty(latest) && doubts.every(({ reason }) => reason !== 'Restored');
+}
+
+/** Whether a backup has only what a new server has: one engine, `identity`, which has entries but no secrets. */
+export function seemsEmpty({ contents }: ListedBackup): boolean {
+  const engines = parseEngineList(contents?.engines);
+  return engines !== undefined && engines.size <= 1 && engines.values().every(({ secrets }) => secrets === 0);
 }
 
 /** The messages of a verdict's doubts, without the one that a message about its predecessors replaces. */

@@ -4,6 +4,7 @@ import { Failure } from '../../base/failure.ts';
 import { addTopics, explain, HELP_LAYOUT, IN_TOPIC } from '../../base/help.ts';
 import { isMeantAsRule, nearestTo } from '../config/misspelt-settings.ts';
 import type { GivenFlags } from '../config/settings.ts';
+import { camelCase } from './command-words.ts';
 import { OUTPUT_SETTINGS, type Command, type CommandOption } from './command.ts';
 import {
   describedOption,
@@ -129,7 +130,5 @@ function optionFor(name: SettingName): Option {
 
 /** The flags by the names of their settings; commander names them by their spelling. */
 function flagsOf(names: readonly SettingName[], given: RunInput['options']): GivenFlags {
-  const camelCase = (flag: string): string =>
-    flag.replace(/-(\w)/g, (_dash, letter: string) => letter.toUpperCase());
   return Object.fromEntries(names.map((name) => [name, given[camelCase(SETTINGS[name].flag)]])) as GivenFlags;
 }

@@ -28,3 +28,13 @@ export function nameIn({ pathPrefix = '', namespace = 'default', cluster }: Sett
     parts.cluster === cluster;
   return isOwn ? shortId(key) : key;
 }
+
+/** The name under which commander stores a flag, which is given without its dashes. */
+export function camelCase(flag: string): string {
+  return flag.replace(/-(\w)/g, (_dash, letter: string) => letter.toUpperCase());
+}
+
+/** Those of the given flags that another command takes too. */
+export function flagsAmong(flags: GivenFlags, names: readonly string[]): GivenFlags {
+  return Object.fromEntries(Object.entries(flags).filter(([name]) => names.includes(name)));
+}

@@ -4,7 +4,7 @@ import { joinWords, paragraph, toned, type Words } from '../../base/words.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import type { Hold } from '../../history/retention-holds.ts';
 import type { GivenFlags } from '../config/settings.ts';
-import { flagWords } from './command-words.ts';
+import { flagsAmong, flagWords } from './command-words.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS } from './command.ts';
 
 /** The flags that lead `compare` to the same backups. */
@@ -46,12 +46,11 @@ export function explainHold(hold: Hold, settings: Settings, holdsAll = true, fla
 }
 
 function compareCommand(older: string, newer: string, flags: GivenFlags): string {
-  const ofBackups = Object.entries(flags).filter(([name]) => OF_BACKUPS.includes(name));
   const names = [older, newer].map((key) => shellWord(nameOf(key, newer)));
   return [
     'backup-executor compare',
     ...names,
-    ...flagWords(Object.fromEntries(ofBackups)),
+    ...flagWords(flagsAmong(flags, OF_BACKUPS)),
     '--seal-file=FILE',
   ].join(' ');
 }

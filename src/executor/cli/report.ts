@@ -49,7 +49,7 @@ const TEXT_LIMITS = [1_000, 600, 400, 200, 80] as const;
 
 /**
  * The report as one line of JSON for a termination message. What matters least is dropped first: fields for people, then the
- * older entries of `recent`, then the ends of messages. `cut` is set if more than text is missing.
+ * older entries of `recent`, then candidates, then the ends of messages. `cut` is set if more than text is missing.
  */
 export function fitReport(report: ExecutorReport): string {
   const whole = withTextLimit(report, TEXT_LIMITS[0]);
@@ -77,7 +77,8 @@ function shrink(report: ExecutorReport): ExecutorReport | undefined {
   const fewer =
     recent?.map((_backup, dropped) => ({ ...report, recent: recent.slice(0, recent.length - dropped) })) ??
     [];
-  const least = fewer.at(-1) ?? report;
+  const fewerCandidates = withFewerCandidates(fewer.at(-1) ?? report);
+  const least = fewerCandidates.at(-1) ?? fewer.at(-1) ?? report;
   const shorter = TEXT_LIMITS.map((limit) => withTextLimit(least, limit));
   const shortest = shorter.at(-1) ?? least;
   const without = ESSENTIAL.map((_name, index): ExecutorReport => ({
@@ -87,9 +88,22 @@ function shrink(report: ExecutorReport): ExecutorReport | undefined {
   // After a backup, the first entry of `recent` only repeats it.
   const withoutRecent = report.backup === undefined ? [] : without.slice(0, 1);
   return (
-    [...fewer, ...shorter, ...withoutRecent].find(fits) ??
+    [...fewer, ...fewerCandidates, ...shorter, ...withoutRecent].find(fits) ??
     [...withoutRecent, shortest, ...without].find((each) => sizeOf(each) <= MAX_REPORT_WITH_LONG_KEYS)
   );
+}
+
+/** The report with one candidate less each time. A failure's hint only repeats them, so it is cut first. */
+function withFewerCandidates(whole: ExecutorReport): ExecutorReport[] {
+  const { verdict, failure } = whole;
+  if (verdict?.candidates === undefined) return [];
+  const report = failure === undefined ? whole : withTextLimit(whole, TEXT_LIMITS[3]);
+  const { candidates } = verdict;
+  const cut = candidates.map((_candidate, at) => ({
+    ...report,
+    verdict: { ...verdict, candidates: candidates.slice(0, -at - 1), moreCandidates: at + 1 },
+  }));
+  return [report, ...cut];
 }
 
 function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {

@@ -7,31 +7,22 @@ import type { Doubt } from '../../history/verdict.ts';
 import type { CommandInput } from './command.ts';
 import { flagWords, nameIn } from './command-words.ts';
 
-type Given = Pick<CommandInput, 'flags' | 'settings'>;
-
-/** What ends a doubt for good. */
-function wayOut({ reason }: Doubt, key: string): string {
-  if (reason === 'Restored')
-    return 'The next backup ends this. A restore with --test, into other servers, does not cause it.';
-  if (reason === 'UnreadableRecord')
-    return 'backup-executor list shows the others. The next backup ends this.';
+/** When `latest` can be restored again. */
+function wayOut({ reason }: Doubt): string {
+  if (reason === 'Restored' || reason === 'UnreadableRecord')
+    return 'A restore into other servers causes this too, unless it has --test. A backup that is made after the restore is not in doubt.';
   if (reason === 'OtherOrigin')
-    return `Or give the --${SETTINGS.origin.flag} that the cluster backs up with.`;
-  return `If the first is right, ${shellWord(`--${SETTINGS.acceptedBackup.flag}=${key}`)} ends this.`;
+    return `Give the --${SETTINGS.origin.flag} that the cluster backs up with, or name a backup.`;
+  return 'latest is refused until the data is back or its loss is accepted. list shows all that is lost, and how to accept it.';
 }
 
-/** Why `restore` does not take the latest backup, with the command for it and for the other candidate. */
-export function refuseLatest(input: Given, key: string, doubt: Doubt): Failure {
-  const commands = [key, doubt.alternative ?? []].flat().map((each) => `  ${restoreCommandFor(input, each)}`);
-  return new Failure('config', `nothing was restored: ${doubt.message}`, {
-    hint: ['Name the backup that you want:', ...commands, wayOut(doubt, key)].join('\n'),
+/** Why `restore` does not take the latest backup. The candidates follow it. */
+export function refuseLatest(doubts: readonly Doubt[]): Failure {
+  const [first, ...others] = doubts;
+  const more = others.length === 0 ? '' : ` (and ${others.length} more, below)`;
+  return new Failure('config', `nothing was restored: ${first?.message ?? ''}${more}`, {
+    hint: [...new Set(doubts.map(wayOut))].join('\n'),
   });
-}
-
-function restoreCommandFor({ flags = {}, settings }: Given, key: string): string {
-  return settings.jobName === undefined
-    ? ['backup-executor restore', shellWord(nameIn(settings, key)), ...flagWords(flags)].join(' ')
-    : `kubectl openbao restore ${shellWord(`--backup=${key}`)}`;
 }
 
 /** The command that restores the backup of the replaced data. It names the servers, since the shell that it is pasted into may have the variables of others. */
@@ -54,10 +45,13 @@ export function nextSteps(
   const isOwnStore = backup.manifest !== undefined && backup.manifest.firstStored === undefined;
   const repeated =
     isOwnStore && options.asOf === undefined ? flagWords({ ...flags, takeOver: undefined }) : [];
+  const command = ['backup-executor backup', ...repeated].join(' ');
+  if (hasTakenOver) return [`  next: back up, so that latest has this data: ${command}`];
   return [
-    `  next: back up, so that latest has this data: ${['backup-executor backup', ...repeated].join(' ')}`,
-    ...(hasTakenOver
-      ? []
-      : ['  If that backup holds retention, accept it: this restore has not taken over.']),
+    "  If these are the cluster's own servers, back them up now, so that latest has this data:",
+    `    ${command}`,
+    '    If that backup reports a break, it lists what differs, and the command that ends it.',
+    "  If this was a test, never back them up into the cluster's folder. latest is refused there",
+    "    until the cluster's next backup. Next time, add --test.",
   ];
 }

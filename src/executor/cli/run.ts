@@ -12,6 +12,8 @@ import { warning, words, type Reader, type Words } from '../../base/words.ts';
 import { isShortId } from '../../archive/short-id.ts';
 import { JOB_READER, machineReader } from '../config/reader.ts';
 import { readSettings, type GivenFlags, type GivenSettings, type GivenText } from '../config/settings.ts';
+import { verdictIn } from '../repository/reported-verdict.ts';
+import { withChoice } from './choice.ts';
 import type { Command, CommandInput, CommandResult } from './command.ts';
 import { choseOlder, type EndedRun } from './ended-run.ts';
 import type { NotifiedRun } from './notify/message.ts';
@@ -101,6 +103,11 @@ function needsRules({ name, settings }: Command): boolean {
   return name === 'check' || (name !== 'backup' && settings.includes('pinned'));
 }
 
+interface Attempted {
+  readonly result?: CommandResult;
+  readonly failure: Failure | undefined;
+}
+
 /** Does the work of a command. It never throws. */
 async function attempt(
   command: Command,
@@ -113,7 +120,7 @@ async function attempt(
     output,
     signal,
   }: GivenSettings & { readonly output: Output; readonly signal: AbortSignal },
-): Promise<{ readonly result?: CommandResult; readonly failure: Failure | undefined }> {
+): Promise<Attempted> {
   if (failure !== undefined && (onlyRules !== true || needsRules(command))) return { failure };
   const { log, debug, progress } = output;
   const input = {
@@ -138,10 +145,21 @@ async function attempt(
   try {
     requirePermit(env);
     const result = await command.run({ ...input, settings: await withKeys(command, input) });
-    return { result, failure: result.failure };
+    return withCandidates(command, input, { result, failure: result.failure });
   } catch (error) {
-    return { failure: asFailure(error) };
+    return withCandidates(command, input, { failure: asFailure(error) });
   }
+}
+
+/** Adds the candidates to a refusal of `latest`: as data to the report, and as commands to the hint. */
+function withCandidates(command: Command, input: CommandInput, attempted: Attempted): Attempted {
+  const { result = { data: {}, text: '' }, failure } = attempted;
+  const verdict = verdictIn(failure);
+  if (failure === undefined || verdict?.candidates === undefined) return attempted;
+  return {
+    result: { ...result, data: { ...result.data, verdict } },
+    failure: withChoice(failure, verdict, command, input),
+  };
 }
 
 async function withKeys(command: Command, input: CommandInput): Promise<Settings> {

@@ -3,7 +3,8 @@ import { sentences, words } from '../../base/words.ts';
 import { isProbeKey } from '../../archive/keys.ts';
 import { openRepository } from '../config/repository.ts';
 import type { Repository } from '../repository/repository.ts';
-import { AmbiguousLatest, LATEST } from '../repository/select.ts';
+import { LatestRefused } from '../repository/reported-verdict.ts';
+import { LATEST } from '../repository/select.ts';
 import type { CommandInput, CommandResult } from './command.ts';
 
 /** Runs a command on a backup. If `latest` fails, the report has `unused` where the location has no trace of any, or `ambiguous`. */
@@ -14,7 +15,8 @@ export async function reportingUnused(
   try {
     return await run(input);
   } catch (error) {
-    if (error instanceof AmbiguousLatest) return { data: { ambiguous: true }, text: '', failure: error };
+    if (error instanceof LatestRefused && error.isAmbiguous)
+      return { data: { ambiguous: true }, text: '', failure: error };
     if (!(error instanceof Failure) || error.code !== 'object-missing' || input.argument !== LATEST)
       throw error;
     await using repository = await openRepository(input.settings);

@@ -33,7 +33,11 @@ export async function withBackup(
     const backup = await selectFrom({ ...source, selector: { ...selector, warn, refusal } }, input.signal);
     ({ key } = backup);
     const result = await use(backup, source.reader, source);
-    return notes.length === 0 ? result : { ...result, data: { ...result.data, notes } };
+    const { verdict } = backup;
+    return {
+      ...result,
+      data: { ...result.data, ...(verdict && { verdict }), ...(notes.length > 0 && { notes }) },
+    };
   } catch (error) {
     const older =
       isDamage(error) && repository !== undefined ? await findOlder(repository, key, input) : undefined;

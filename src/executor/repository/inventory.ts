@@ -1,8 +1,8 @@
-import type { Inventory, ReportedBackup, ReportedHold, ReportedVerdict } from '../../api/report.ts';
+import type { Inventory, ReportedBackup, ReportedHold } from '../../api/report.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
 import type { Catalogue } from './catalogue.ts';
 import type { Changes } from './changes.ts';
-import { findMisdated, newestBackup } from '../../history/latest.ts';
+import { newestBackup } from '../../history/latest.ts';
 import { predecessorsOn } from '../../history/identity-breaks.ts';
 import { lineOf } from '../../history/line.ts';
 import { holdOf } from '../../history/retention-holds.ts';
@@ -49,22 +49,6 @@ export function summarizeBackups(
     ...neededSealKeys(backups),
     ...changes,
   };
-}
-
-/** What `latest` means, with every reason for which `restore` refuses it. Other programs show this, and judge nothing themselves. */
-export function verdictOn(
-  catalogue: Catalogue,
-  query: LatestQuery,
-  { latest, doubts }: Verdict,
-): ReportedVerdict | undefined {
-  if (latest === undefined) return undefined;
-  const [unusable, misdated] = [findUnusable(catalogue, query), findMisdated(catalogue.backups, latest)];
-  const [doubt] = [
-    ...doubts.map(({ reason, alternative }) => ({ reason, alternative })),
-    ...(unusable === undefined ? [] : [{ reason: 'Unusable', alternative: unusable }]),
-    ...(misdated === undefined ? [] : [{ reason: 'Misdated', alternative: misdated.key }]),
-  ];
-  return { latest: latest.key, doubt };
 }
 
 /** A lost engine that a listing shows, unless a restore of another backup has followed. A new cluster knows it from no run of its own. */

@@ -1,3 +1,4 @@
+import type { ReportedVerdict } from '../../api/report.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
@@ -17,6 +18,7 @@ import { findMisdated, latestBackup, misdatedMessage } from '../../history/lates
 import { overwrittenMessage } from './lost-backups.ts';
 import { missingManifest } from './manifest-io.ts';
 import { ambiguousMessage, latestOfEach, offerToAccept, unusablePredecessorNote } from './predecessor.ts';
+import { LatestRefused, verdictOn } from './reported-verdict.ts';
 import type { Repository } from './repository.ts';
 import { futureBackups, mayBeRunning, newerUnusable, type BackupHistory } from './unusable.ts';
 import { requireWholeListing } from './unlisted-note.ts';
@@ -36,6 +38,8 @@ export interface SelectedBackup {
   readonly manifest?: BackupManifest;
   /** Only for `latest`. */
   readonly doubts?: readonly Doubt[];
+  /** Only for `latest` with a doubt. */
+  readonly verdict?: ReportedVerdict | undefined;
 }
 
 /** Which backup to use. */
@@ -49,7 +53,7 @@ export interface BackupSelector extends LatestQuery {
   /** Receives warnings that do not prevent the selection. */
   readonly warn?: (warning: Words) => void;
   /** The error for a doubt about `latest`, for a command that replaces data. Without it, a doubt is a warning. */
-  readonly refusal?: ((key: string, doubt: Doubt) => Failure) | undefined;
+  readonly refusal?: ((doubts: readonly Doubt[]) => Failure) | undefined;
 }
 
 /** One step back in the history of a cluster. */
@@ -71,15 +75,15 @@ export async function selectBackup(
 ): Promise<SelectedBackup> {
   if (selector.wanted !== LATEST) return selectByKey(repository, selector, signal);
   const history = await listForLatest(repository, selector, signal);
-  const { manifest, skipped, doubts } = selectLatest(repository, history, selector);
+  const { manifest, skipped, doubts, verdict } = selectLatest(repository, history, selector);
   await requireWholeListing(repository, history, { selected: manifest.key, before: selector.before }, signal);
   const { overwritten } = await repository.readChanges(selector.now, signal);
   if (overwritten !== undefined) selector.warn?.(overwrittenMessage(overwritten));
   const [newer] = skipped;
-  if (newer === undefined) return { key: manifest.key, manifest, doubts };
+  if (newer === undefined) return { key: manifest.key, manifest, doubts, verdict: verdict?.doubt && verdict };
 
   const code = newer.reason === 'unreadable' ? 'store-forbidden' : newer.failure.code;
-  throw new Failure(
+  const failure = new Failure(
     code,
     words`${newer.key} is newer than ${nameToRestore(manifest.key)}, and cannot be used: ${problemOf(newer.failure, newer.key)}`,
     {
@@ -87,6 +91,7 @@ export async function selectBackup(
       cause: newer.failure,
     },
   );
+  throw new LatestRefused(failure, verdict);
 }
 
 /**
@@ -189,26 +194,24 @@ function selectLatest(
   repository: Repository,
   history: Catalogue,
   selector: BackupSelector,
-): Candidate & Pick<Verdict, 'doubts'> {
+): Candidate & Required<Pick<SelectedBackup, 'doubts' | 'verdict'>> {
   const found = stepBack(history, selector);
-  if (found === undefined) throw noBackup(repository, history, selector);
-  const verdict = judge(history, selector);
-  requireDecided(history, verdict, selector);
-  requireNotReplaced(verdict, selector);
-  const {
-    latest,
-    doubts: [doubt],
-  } = verdict;
-  if (latest && doubt && selector.refusal) throw selector.refusal(latest.key, doubt);
-  for (const message of messagesBesidesPredecessors(verdict)) selector.warn?.(message);
+  const judged = judge(history, selector);
+  const verdict = verdictOn(history, selector, judged);
+  if (found === undefined) throw new LatestRefused(noBackup(repository, history, selector), verdict);
+  const { doubts } = judged;
+  const ambiguous = undecided(history, judged, selector) ?? replacedCluster(judged, selector);
+  if (ambiguous !== undefined) throw new LatestRefused(ambiguous, verdict, true);
+  if (doubts.length > 0 && selector.refusal) throw new LatestRefused(selector.refusal(doubts), verdict);
+  for (const message of messagesBesidesPredecessors(judged)) selector.warn?.(message);
   const misdated = findMisdated(history.backups, found.manifest, selector.before);
   if (misdated !== undefined) {
-    throw new AmbiguousLatest('config', misdatedMessage(found.manifest, misdated), {
-      hint: 'A clock was probably wrong. Name the backup that you want, or make a new backup.',
-    });
+    const hint = 'A clock was probably wrong. Name the backup that you want, or make a new backup.';
+    const failure = new Failure('config', misdatedMessage(found.manifest, misdated), { hint });
+    throw new LatestRefused(failure, verdict, true);
   }
   warnOfOthers(history, found, selector);
-  return { ...found, doubts: verdict.doubts };
+  return { ...found, doubts, verdict };
 }
 
 function warnOfOthers(history: Catalogue, found: Candidate, selector: BackupSelector): void {
@@ -244,37 +247,37 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
   });
 }
 
-/** Several backups could be the latest, so one has to be named. */
-export class AmbiguousLatest extends Failure {}
-
 /** A cluster that was created again makes backups of its empty data before the old data is restored. No command takes those in silence. */
-function requireDecided(
+function undecided(
   history: Catalogue,
   { latest, predecessors, doubts }: Verdict,
   selector: BackupSelector,
-): void {
+): Failure | undefined {
   const earlier = latestOfEach(predecessors, selector);
-  if (latest === undefined || earlier.length === 0) return;
+  if (latest === undefined || earlier.length === 0) return undefined;
   for (const offered of earlier) warnOfOffered(history, offered, selector);
   const message = ambiguousMessage(latest, earlier);
-  if (selector.ignorePredecessor) return selector.warn?.(message);
+  if (selector.ignorePredecessor) {
+    selector.warn?.(message);
+    return undefined;
+  }
   const restored = doubts.find(({ reason }) => reason === 'Restored');
   if (restored !== undefined) selector.warn?.(restored.message);
   const hint = sentences(NAME_ONE, offerToAccept({ latest, doubts }, 'the earlier data'));
-  throw new AmbiguousLatest('config', message, { hint });
+  return new Failure('config', message, { hint });
 }
 
 /** The data of a cluster that a restore has replaced with another's is most likely that of an empty successor. */
-function requireNotReplaced(
+function replacedCluster(
   { latest, doubts }: Verdict,
   { ignorePredecessor, refusal }: BackupSelector,
-): void {
+): Failure | undefined {
   const doubt = doubts.find(({ isReplaced }) => isReplaced);
-  if (doubt === undefined || ignorePredecessor === true || refusal !== undefined) return;
+  if (doubt === undefined || ignorePredecessor === true || refusal !== undefined) return undefined;
   const choices = [doubt.alternative, latest?.key].filter((key) => key !== undefined);
   // The message has IDs, which `source.key` does not take.
   const fullNames = byPlace({ kubernetes: ` Their full names: ${choices.join(' and ')}` });
-  throw new AmbiguousLatest('config', `${doubt.message}, which is of another cluster`, {
+  return new Failure('config', `${doubt.message}, which is of another cluster`, {
     hint: words`${NAME_ONE}${fullNames}`,
   });
 }

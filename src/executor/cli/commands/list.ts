@@ -1,17 +1,24 @@
 import { judge } from '../../../history/verdict.ts';
 import { backupListing } from '../../../api/backup-rows.ts';
+import type { Choice } from '../../../api/candidates.ts';
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
-import { joinWords, note } from '../../../base/words.ts';
+import { shellWord } from '../../../base/shell.ts';
+import { joinWords, note, type Words } from '../../../base/words.ts';
 import { hasLimit } from '../../../history/retention-limits.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { planRefusal } from '../../maintenance/refusals.ts';
 import { previewPlan } from '../../maintenance/plan.ts';
+import type { Catalogue } from '../../repository/catalogue.ts';
+import type { Repository } from '../../repository/repository.ts';
 import { describeForeignSnapshots, describeOtherClusters } from '../../repository/foreign-snapshots.ts';
-import { listedHold, newestOf, summarizeBackups, verdictOn } from '../../repository/inventory.ts';
+import { listedHold, newestOf, summarizeBackups } from '../../repository/inventory.ts';
+import { verdictOn } from '../../repository/reported-verdict.ts';
 import { LATEST_SETTINGS } from '../backup-selector.ts';
 import { hiderHint } from '../../repository/unlisted.ts';
-import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { LOCATION_SETTINGS, STORE_SETTINGS, type Command, type CommandInput } from '../command.ts';
+import { offerChoice } from '../choice.ts';
+import { flagsAmong, flagWords, nameIn } from '../command-words.ts';
 import { listNotes, listRows } from '../list-rows.ts';
 
 /** `list`: shows the backups of a cluster. */
@@ -38,7 +45,8 @@ export const listCommand: Command = {
       command: 'backup-executor list --provider file --bucket /srv/backups --cluster=production -o json',
     },
   ],
-  run: async ({ settings, isTerminal, now, signal }) => {
+  run: async (input) => {
+    const { settings, isTerminal, now, signal } = input;
     const policy = policyOf(settings);
     await using repository = await openRepository(settings);
     const catalogue = await repository.list(signal);
@@ -50,16 +58,21 @@ export const listCommand: Command = {
     const verdict = judge(catalogue, viewer);
     const rows = listRows(catalogue, viewer, verdict, plan);
     const refusal = plan && planRefusal(plan);
-    const notes = [...listNotes(catalogue, viewer, verdict), ...(refusal ? [refusal.words] : [])];
-    if (catalogue.hider !== undefined) notes.push(hiderHint(catalogue.hider));
-    // A Job's location is not mistyped, and its report must not name other tenants.
-    const isWide = rows.length === 0 && settings.jobName === undefined;
-    if (isWide) notes.push(...(await describeOtherClusters(repository, signal)));
-    notes.push(...(await describeForeignSnapshots(repository, isWide, signal)));
+    const notes = [
+      ...listNotes(catalogue, viewer, verdict),
+      ...(refusal ? [refusal.words] : []),
+      ...(await notesOnFolder(
+        repository,
+        catalogue,
+        rows.length === 0 && settings.jobName === undefined,
+        signal,
+      )),
+    ];
+    const reported = verdictOn(catalogue, viewer, verdict);
     return {
       data: {
         inventory: summarizeBackups(catalogue, viewer, { changes, verdict }),
-        verdict: verdictOn(catalogue, viewer, verdict),
+        verdict: reported,
         held: listedHold(verdict),
         recent: newestOf(backups, now(), settings.origin),
         ...(settings.quiet !== true && { backups }),
@@ -74,9 +87,41 @@ export const listCommand: Command = {
             ? `No backups below ${repository.prefix} in ${repository.url}.`
             : backupListing(rows, isTerminal),
           ...notes.map((each) => note(each)),
+          ...choiceIn(reported, input),
         ],
         '\n',
       ),
     };
   },
 };
+
+/** @param isWide whether to look beyond the cluster's folder. A Job's location is not mistyped, and its report must not name other tenants */
+async function notesOnFolder(
+  repository: Repository,
+  { hider }: Catalogue,
+  isWide: boolean,
+  signal: AbortSignal,
+): Promise<Words[]> {
+  return [
+    ...(hider === undefined ? [] : [hiderHint(hider)]),
+    ...(isWide ? await describeOtherClusters(repository, signal) : []),
+    ...(await describeForeignSnapshots(repository, isWide, signal)),
+  ];
+}
+
+function choiceIn(verdict: Choice | undefined, input: CommandInput): Words[] {
+  return verdict?.candidates === undefined
+    ? []
+    : [offerChoice(verdict, input, (key) => dryRunOf(key, input))];
+}
+
+/** The command that shows what a restore of a backup would do. The user of a Job has the plugin, which prints its own. */
+function dryRunOf(
+  key: string,
+  { settings, flags = {}, options: { asOf } }: CommandInput,
+): string | undefined {
+  if (settings.jobName !== undefined) return undefined;
+  const shared = flagsAmong(flags, ['config', 'address', 'origin', ...STORE_SETTINGS, ...LOCATION_SETTINGS]);
+  const own = [nameIn(settings, key), '--dry-run', ...(typeof asOf === 'string' ? [`--as-of=${asOf}`] : [])];
+  return ['backup-executor restore', ...own.map(shellWord), ...flagWords(shared)].join(' ');
+}

@@ -128,7 +128,7 @@ export const restoreCommand: Command = {
       const result = resultOf(plan, restored, preRestoreBackup, undo);
       return { ...result, text: joinWords([result.text, ...nextSteps(input, plan, hasTakenOver)], '\n') };
     };
-    return await withBackup(input, use, { refusal: (key, doubt) => refuseLatest(input, key, doubt) });
+    return await withBackup(input, use, { refusal: refuseLatest });
   },
 };
 

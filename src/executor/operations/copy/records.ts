@@ -114,7 +114,7 @@ function startsToCopy(
     if (!isOpen && (restore.time === undefined || timeOfRestore(restore) < oldest)) return [];
     // The store's own time does not travel, so what it has shown goes into the record.
     const time = new Date(Math.max(timeOfRestore(restore), isOpen && latest ? startOfBackup(latest) : 0));
-    const { restored, sha256, origin: own, takesOver, shownBy, clusterId, addresses } = restore;
+    const { restored, sha256, origin: own, takesOver, shownBy, servers, clusterId, addresses } = restore;
     const record = {
       restored,
       sha256,
@@ -122,6 +122,7 @@ function startsToCopy(
       origin: own,
       takesOver,
       shownBy,
+      servers,
       clusterId,
       addresses,
       copied: true,

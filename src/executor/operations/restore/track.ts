@@ -1,4 +1,5 @@
 import { asFailure, type Failure } from '../../../base/failure.ts';
+import { withoutPassword } from '../../../base/urls.ts';
 import { mayBeApplied } from '../../../openbao/restore.ts';
 import { STILL_SEALED, type RestoredCluster } from '../../../openbao/wait-until-restored.ts';
 import type { Repository } from '../../repository/repository.ts';
@@ -71,12 +72,20 @@ export async function restoreAndRecord(
 
 /** A store that takes no record must not stand in the way of a restore. */
 async function begin(
-  { log }: RestoreInput,
+  { cluster, log }: RestoreInput,
   plan: RestorePlan,
   tracking: Tracking,
 ): Promise<Recording | undefined> {
   const { repository, origin, accepted, takesOver, now } = tracking;
-  const started = { restored: plan.backup.key, sha256: plan.archive.sha256, time: now(), origin, takesOver };
+  const servers = cluster.addresses.map(withoutPassword);
+  const started = {
+    restored: plan.backup.key,
+    sha256: plan.archive.sha256,
+    time: now(),
+    origin,
+    takesOver,
+    servers,
+  };
   let cause: Words = '';
   try {
     const recording =

@@ -1,0 +1,212 @@
+/** The backups that may have the live data while `latest` is in doubt, and what choosing each of them loses. */
+import type { Candidate } from '../api/candidates.ts';
+import { firstNames } from '../base/first-names.ts';
+import { formatTime } from '../base/units.ts';
+import { nameOf } from '../archive/backup-names.ts';
+import { parseObjectKey } from '../archive/keys.ts';
+import type { ListedBackup } from './backup.ts';
+import { oncePerEngine } from './breaks.ts';
+import { restoredKey, timeOfRestore, type Break, type History, type Restore } from './history.ts';
+import { byFinish } from './latest.ts';
+import { continues, isOtherLog, sharesNoMember } from './raft-log.ts';
+import { seemsEmpty, type Doubt, type Verdict } from './verdict.ts';
+
+/** A candidate before it is compared with the others. */
+interface Option {
+  readonly key: string;
+  /** Absent for a file, and for a backup that this folder does not have. */
+  readonly backup: ListedBackup | undefined;
+  readonly about: readonly string[];
+  /** Whether it is the newest of other servers or of another cluster, so that neither it nor `latest` contains the other. */
+  readonly isRival: boolean;
+  /** Whether it may have been made after `latest`, by a wrong clock. */
+  readonly isMisdated: boolean;
+}
+
+/** One reason why a backup is a candidate. */
+type Reason = Pick<Option, 'key'> &
+  Partial<Pick<Option, 'isRival' | 'isMisdated'>> & { readonly about: string };
+
+type Judged = Verdict & { readonly latest: ListedBackup };
+
+/** Why the alternative of a doubt may be right, for the doubts that neither a break nor a restore has caused. */
+const ABOUT: Readonly<Record<string, string>> = {
+  OtherOrigin: 'the newest backup with another origin',
+  Misdated: 'stored later than the newest backup and further in the Raft log, but dated earlier',
+  Unusable: 'dated in the future, but it may have been made last',
+};
+
+/** Engines that are named for one candidate. `list` has all. */
+const NAMED_LOSSES = 10;
+
+/**
+ * All candidates, newest first.
+ * @param further doubts about the dates of backups, which the verdict does not have
+ */
+export function findCandidates(
+  history: History,
+  verdict: Judged,
+  further: readonly (Pick<Doubt, 'alternative'> & { readonly reason: string })[] = [],
+): Candidate[] {
+  const { latest } = verdict;
+  const reasons: Reason[] = [
+    { key: latest.key, about: `what latest means${seemsEmpty(latest) ? ', and it has no secrets' : ''}` },
+    ...verdict.restores.flatMap((restore) => {
+      const key = restoredKey(history.backups, restore);
+      return key === undefined ? [] : { key, about: `restored ${describeRestore(restore)}` };
+    }),
+    ...beforeLosses(verdict),
+    ...rivalsOf(history, verdict).map((rival) => ({ ...rival, isRival: true })),
+    ...[...verdict.doubts, ...further].flatMap(({ reason, alternative: key }) =>
+      key === undefined || ABOUT[reason] === undefined
+        ? []
+        : {
+            key,
+            about: ABOUT[reason],
+            isRival: reason === 'OtherOrigin',
+            isMisdated: reason !== 'OtherOrigin',
+          },
+    ),
+  ];
+  const options = [...Map.groupBy(reasons, ({ key }) => key)].map(([key, all]): Option => ({
+    key,
+    backup: history.backups.find((each) => each.key === key),
+    about: [...new Set(all.map(({ about }) => about))],
+    isRival: all.some(({ isRival }) => isRival),
+    isMisdated: all.some(({ isMisdated }) => isMisdated),
+  }));
+  return options
+    .map((option) => candidateOf(option, latest, lossesOf(option, options, history, verdict)))
+    .sort((a, b) => (b.time ?? '').localeCompare(a.time ?? ''));
+}
+
+/** A backup as a candidate. */
+export function candidateOf(
+  { key, backup, about }: Pick<Option, 'key' | 'backup' | 'about'>,
+  latest: ListedBackup,
+  loses: readonly string[],
+): Candidate {
+  const name = nameOf(key, latest.key);
+  return {
+    key,
+    ...(name !== key && { id: name }),
+    time: (backup?.started ?? parseObjectKey(key)?.time)?.toISOString(),
+    servers: backup && nodeIdsOf(backup),
+    address: backup?.source?.address,
+    about: about.join('; '),
+    loses: [...loses],
+  };
+}
+
+function nodeIdsOf({ raft: { members } }: ListedBackup): string[] | undefined {
+  return members?.map((member) => member.replace(/@[^@]*$/, ''));
+}
+
+function describeRestore(restore: Restore): string {
+  const servers = restore.servers ?? restore.addresses;
+  const into = servers === undefined ? 'servers that were not recorded' : firstNames(servers, 3);
+  return `at ${formatTime(new Date(timeOfRestore(restore)))} into ${into}`;
+}
+
+const isLoss = ({ kind }: Break): boolean => kind === 'EntriesLost';
+
+function beforeLosses({ against }: Verdict): Reason[] {
+  const holders = against.filter(isLoss).flatMap((each) => each.withData.map((key) => ({ key, each })));
+  return [...Map.groupBy(holders, ({ key }) => key)].map(([key, all]) => {
+    const lost = oncePerEngine(all.map(({ each }) => each)).map(({ lacks }) => lacks);
+    const verb = all.some(({ each }) => each.lastGood === key) ? 'with' : 'with a part of';
+    return { key, about: `the last backup ${verb} ${firstNames(lost, 2)}` };
+  });
+}
+
+/** The newest backup of each other cluster and of each other set of servers. */
+function rivalsOf({ backups }: History, { latest, against, doubts, open, predecessors }: Judged): Reason[] {
+  const isAboutIdentity = against.some((each) => !isLoss(each)) || doubts.some(isOfServers);
+  const chains = chainsOf([...new Set([...predecessors, ...(isAboutIdentity ? open : []), latest])]);
+  const heads = chains.flatMap(([head]) => (head === undefined || head.key === latest.key ? [] : head));
+  const covered = new Set(heads.length === 0 ? [] : chains.flat().map(({ key }) => key));
+  const named = doubts
+    .filter((doubt) => isOfServers(doubt) && !covered.has(doubt.alternative ?? ''))
+    .map(({ alternative = '' }) => alternative);
+  return [...heads.map(({ key }) => key), ...named].map((key) => {
+    const rival = backups.find((each) => each.key === key);
+    return { key, about: RIVALS[rival ? differenceOf(rival, latest) : 'servers'].about };
+  });
+}
+
+function isOfServers({ reason }: Doubt): boolean {
+  return ['OtherCluster', 'OtherServers', 'LogWentBack', 'SharedFolder'].includes(reason);
+}
+
+/** Sorts backups into chains in which each continues the one before it. The newest comes first in each. */
+function chainsOf(backups: readonly ListedBackup[]): ListedBackup[][] {
+  const chains: ListedBackup[][] = [];
+  for (const backup of backups.toSorted(byFinish).reverse()) {
+    const chain = chains.find((each) => {
+      const next = each.at(-1);
+      return next !== undefined && differenceOf(backup, next) === 'log' && continues(backup, next);
+    });
+    if (chain === undefined) chains.push([backup]);
+    else chain.push(backup);
+  }
+  return chains;
+}
+
+/** What two rivals differ in. */
+function differenceOf(one: ListedBackup, other: ListedBackup): keyof typeof RIVALS {
+  if (one.cluster.id !== other.cluster.id) return 'cluster';
+  return isOtherLog(one, other) || sharesNoMember(one, other) ? 'servers' : 'log';
+}
+
+const RIVALS = {
+  cluster: {
+    about: 'the newest backup of another cluster with this name',
+    loses: (name: string) => `all data of the other cluster, which ${name} has`,
+  },
+  servers: {
+    about: 'the newest backup of other servers: one side is a clone, or the servers were built again',
+    loses: (name: string) => `what was written only to the servers of ${name}`,
+  },
+  log: {
+    about: 'the last backup before the Raft log went back, as it does on an older disk or in an exact clone',
+    loses: (name: string) => `what was written only on the other side of that, which ${name} has`,
+  },
+} as const;
+
+function lossesOf(option: Option, all: readonly Option[], history: History, verdict: Judged): string[] {
+  const { key, backup, isRival } = option;
+  const { latest, against, restores } = verdict;
+  const ofRivals = all
+    .filter((other) => other !== option && (other.isRival || (isRival && other.key === latest.key)))
+    .map((other) => {
+      const difference = backup && other.backup ? differenceOf(backup, other.backup) : 'servers';
+      return RIVALS[difference].loses(nameOf(other.key, latest.key));
+    });
+  const lacked = oncePerEngine(against.filter((each) => isLoss(each) && isLackedBy(option, each, latest)));
+  const more = lacked.length - NAMED_LOSSES;
+  const ownRestore = restores.findLastIndex((each) => restoredKey(history.backups, each) === key);
+  const loses = [
+    ...lacked.slice(0, NAMED_LOSSES).map(({ lacks }) => lacks),
+    ...(more > 0 ? [`data of ${more} more secrets engines, which list shows`] : []),
+    ...restores.slice(ownRestore + 1).map((restore) => {
+      const name = nameOf(restoredKey(history.backups, restore) ?? 'an unknown backup', latest.key);
+      return `the restore of ${name} ${describeRestore(restore)}, unless that was a test`;
+    }),
+    ...ofRivals,
+    ...(isRival ? [] : laterWrites(option, all, latest)),
+  ];
+  return loses.length > 0 ? loses : ['nothing that another candidate has'];
+}
+
+/** Keys of one folder sort by time. */
+function isLackedBy({ key, isRival }: Option, { firstBad, withData }: Break, latest: ListedBackup): boolean {
+  if (key === latest.key) return true;
+  return !isRival && !withData.includes(key) && key >= (firstBad ?? latest.key);
+}
+
+/** What the same servers have written between a candidate and the one with the newest data. */
+function laterWrites({ key }: Option, all: readonly Option[], latest: ListedBackup): string[] {
+  const newest = all.find(({ isMisdated }) => isMisdated)?.backup ?? latest;
+  if (newest.key === key) return [];
+  return [`all that was written after it, up to ${nameOf(newest.key)} of ${formatTime(newest.started)}`];
+}
