@@ -141,16 +141,21 @@ function commandsWith(flags: readonly string[]) {
     startJob: ({ cronJob, prefix }: { cronJob: string; prefix: string }) =>
       kubectl`create job --from=cronjob/${cronJob} ${prefix}-$(date +%H%M%S)`,
     deleteJob: ({ job }: { job: string }) => kubectl`delete job ${job}`,
-    listBackups: ({ cluster, copy, asOf }: OfCluster & { copy?: string; asOf?: string | undefined }) =>
+    listBackups: ({ cluster, copy, asOf }: OfCluster & Pick<BackupChoice, 'copy' | 'asOf'>) =>
       kubectl`openbao list ${cluster} ${{ copy, 'as-of': asOf }}`,
-    restore: ({ cluster, backup, before, asOf }: OfCluster & BackupChoice) =>
-      kubectl`openbao restore ${cluster} ${{ backup, before, 'as-of': asOf }}`,
-    recoverFolder: ({ cluster, backup, before }: OfCluster & Omit<BackupChoice, 'asOf'>) =>
+    restore: ({ cluster, backup, before, asOf, copy, tokenSecret }: OfCluster & BackupChoice & Login) =>
+      kubectl`openbao restore ${cluster} ${{ backup, before, 'as-of': asOf, copy, 'token-secret': tokenSecret }}`,
+    recoverFolder: ({ cluster, backup, before }: OfCluster & Pick<BackupChoice, 'backup' | 'before'>) =>
       kubectl`openbao recover PATH/ ${cluster} --recursive ${{ backup, before }}`,
     acceptBackup: ({ cluster, backup }: OfCluster & { backup: string }) =>
       kubectl`annotate --overwrite openbaocluster ${cluster} ${`${ACCEPTED}=${backup}`}`,
-    chooseFirstBackup: ({ cluster, uid, backup }: OfCluster & { uid: string; backup: string }) =>
-      kubectl`annotate openbaocluster ${cluster} --overwrite ${`${choiceAnnotation({ uid })}=${backup}`}`,
+    /** With `source`, which replaces `spec.initFrom.source`, for a backup in another store. */
+    chooseFirstBackup: ({ cluster, uid, backup, source }: OfCluster & FirstBackup) => {
+      const choose = kubectl`annotate openbaocluster ${cluster} --overwrite ${`${choiceAnnotation({ uid })}=${backup}`}`;
+      if (source === undefined) return choose;
+      const patch = JSON.stringify([{ op: 'add', path: '/spec/initFrom/source', value: source }]);
+      return `${kubectl`patch openbaocluster ${cluster} --type=json --patch=${patch}`} && ${choose}`;
+    },
 
     // Seal keys
     /** Without `fromFile`, the plugin takes the seal key from a running member. */
@@ -189,7 +194,17 @@ function commandsWith(flags: readonly string[]) {
 interface BackupChoice {
   readonly backup?: string | undefined;
   readonly before?: string;
-  readonly asOf?: string;
+  readonly asOf?: string | undefined;
+  /** Name of the copy to read instead of the first store. */
+  readonly copy?: string | undefined;
+}
+interface Login {
+  readonly tokenSecret?: string | undefined;
+}
+interface FirstBackup {
+  readonly uid: string;
+  readonly backup: string;
+  readonly source?: object | undefined;
 }
 
 type Commands = ReturnType<typeof commandsWith>;

@@ -1,14 +1,29 @@
+import { describeChoice, type Candidate } from '../api/candidates.ts';
 import { withoutStop } from '../base/failure.ts';
+import type { Words } from '../base/words.ts';
 import { commandOf, type Action } from './actions.ts';
+
+/** Backups of which a person chooses one. */
+export interface Offer {
+  /** Each with the action that chooses it, if there is one. */
+  readonly candidates: readonly (Candidate & { readonly action?: Action })[];
+  readonly moreCandidates?: number | undefined;
+  /** Shows all candidates. */
+  readonly list?: Action | undefined;
+}
 
 /** A problem, and what a person can do about it. */
 export interface Advice {
   /** Description of the problem. */
   readonly says: string;
+  /** Comes before the actions. */
+  readonly offer?: Offer;
   /** The fix, or a way to see more. */
   readonly actions: readonly Action[];
   /** Opens the shell of an administrator of OpenBao, if the actions need one. */
   readonly login?: Action;
+  /** For a hint that must not be taken for the answer to what needs attention: it is shown after that. */
+  readonly comesLast?: true;
 }
 
 /** Whether advice has nothing to add to the result of `doctor`. */
@@ -16,27 +31,75 @@ export function onlySuggestsDoctor({ actions }: Advice): boolean {
   return actions.length > 0 && actions.every(({ action }) => action === 'doctor');
 }
 
+/** An {@link Offer} with commands. */
+export interface WordedOffer {
+  readonly candidates: (Candidate & { readonly command?: string | undefined })[];
+  readonly moreCandidates?: number | undefined;
+  readonly listCommand?: string | undefined;
+}
+
 /** {@link Advice} as the plugin prints it. The fields are in its JSON output. */
-export interface WordedAdvice {
-  readonly says: string;
+export interface WordedAdvice extends Pick<Advice, 'says' | 'comesLast'> {
+  /** Those of `choice` come first. Only one of these is to be run. */
   readonly commands: readonly string[];
+  readonly choice?: WordedOffer;
+}
+
+/**
+ * Words an offer.
+ * @param flags of kubectl that lead to the cluster, already quoted
+ */
+export function wordOffer(
+  { candidates, moreCandidates, list }: Offer,
+  flags: readonly string[],
+): WordedOffer {
+  return {
+    candidates: candidates.map(({ action, ...rest }) => ({
+      ...rest,
+      command: action && commandOf(action, flags),
+    })),
+    moreCandidates,
+    listCommand: list && commandOf(list, flags),
+  };
+}
+
+/**
+ * A block of lines for each candidate of an offer.
+ * @param now absent for a text that is stored
+ */
+export function describeOffer(offer: WordedOffer, now?: Date): Words {
+  const { candidates, listCommand } = offer;
+  const commandFor = (candidate: Candidate) => candidates.find((each) => each === candidate)?.command;
+  return describeChoice(offer, { now, listCommand, commandFor });
 }
 
 /**
  * Words advice for a user of the plugin.
  * @param flags of kubectl that lead to the cluster, already quoted
  */
-export function wordAdvice({ says, actions, login }: Advice, flags: readonly string[]): WordedAdvice {
-  const commands = actions.map((each) => commandOf(each, flags));
-  if (login === undefined) return { says, commands };
+export function wordAdvice(
+  { offer, actions, login, ...rest }: Advice,
+  flags: readonly string[],
+): WordedAdvice {
+  const choice = offer && wordOffer(offer, flags);
+  const commands = [
+    ...(choice?.candidates.flatMap(({ command }) => command ?? []) ?? []),
+    ...actions.map((each) => commandOf(each, flags)),
+  ];
+  const worded = { ...rest, commands, ...(choice && { choice }) };
+  if (login === undefined) return worded;
   const where = `Run these commands in the shell of \`${commandOf(login, flags)}\`; if no administrator can log in, add --emergency`;
-  return { says: `${withoutStop(says)}. ${where}`, commands };
+  return { ...worded, says: `${withoutStop(rest.says)}. ${where}` };
 }
 
 /** Words advice as the message of a condition, which ends with each command on a line of its own. */
-export function conditionMessage({ says, actions }: Advice, namespace: string): string {
-  const commands = actions.map((each) => commandOf(each, [`--namespace=${namespace}`]));
-  return commands.length === 0 ? says : [`${oneLine(says)}:`, ...commands].join('\n');
+export function conditionMessage({ says, offer, actions }: Advice, namespace: string): string {
+  const flags = [`--namespace=${namespace}`];
+  const lines = [
+    ...(offer ? [String(describeOffer(wordOffer(offer, flags)))] : []),
+    ...actions.map((each) => commandOf(each, flags)),
+  ];
+  return lines.length === 0 ? says : [`${oneLine(says)}:`, ...lines].join('\n');
 }
 
 /** A description may quote a server, whose lines must not look like commands. */

@@ -28,7 +28,7 @@ import {
   pendingInit,
 } from './on-init.ts';
 import { adviceOnMembers } from './on-members.ts';
-import { adviceOnRestores, hintOnRestore } from './on-restores.ts';
+import { adviceOnRestores, hintOnRefusal, hintOnRestore } from './on-restores.ts';
 import {
   adviceOnRotation,
   adviceOnSealKey,
@@ -79,10 +79,11 @@ export function hintsFor(subject: Subject, needsAttention: boolean): Advice[] {
   const unready = needsAttention || init ? undefined : conditionOf(subject, 'Ready', 'False');
   return [
     ...(unready ? [{ says: unready.message, actions: [] }] : []),
-    ...(init && isInitProgressing(init) ? [adviceOnInit(init, subject)] : []),
+    ...(init && isInitProgressing(init) ? adviceOnInit(init, subject) : []),
     ...hintOnKeptDisks(subject),
     ...hintOnUnchecked(subject),
     ...hintOnRestore(subject),
+    ...hintOnRefusal(subject),
     ...rotationIf('in time', subject),
     ...growthIf('in time', subject),
     ...hintOnEarlierSealKeys(subject),
@@ -99,7 +100,7 @@ function adviceBeforeData(init: Condition, subject: Subject): Advice[] {
   const stalled = conditionOf(subject, 'Stalled', 'True');
   const cannotStart = subject.members.filter(({ problem }) => problem !== undefined);
   return [
-    ...(isInitProgressing(init) ? [] : [adviceOnInit(init, subject)]),
+    ...(isInitProgressing(init) ? [] : adviceOnInit(init, subject)),
     ...(stalled?.reason === 'InitBlocked' ? [] : adviceOnCondition(stalled, subject)),
     ...adviceOnMembers({ ...subject, members: cannotStart }),
   ];

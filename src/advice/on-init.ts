@@ -3,6 +3,7 @@ import type { Condition } from '../api/condition.ts';
 import { initRestoreName } from '../model/restores.ts';
 import { action, type Action } from './actions.ts';
 import type { Advice } from './advice.ts';
+import { adviceOnInitChoice } from './choices.ts';
 import { awaitsSealKey, loadKeyFile } from './on-seal-keys.ts';
 import { ageOf, conditionOf, type ObservedCluster, type Subject } from './subject.ts';
 
@@ -15,8 +16,16 @@ export function pendingInit(observed: Pick<ObservedCluster, 'cluster'>): Conditi
 }
 
 /** What a cluster that comes back from a backup waits for. */
-export function adviceOnInit(init: Condition, subject: Subject): Advice {
-  return { says: init.message, actions: [actionFor(init, subject)] };
+export function adviceOnInit(init: Condition, subject: Subject): Advice[] {
+  const { cause, lacksSealKey, ...choice } = subject.status.initFrom ?? {};
+  if (cause === undefined || choice.awaitsChoice !== true)
+    return [{ says: init.message, actions: [actionFor(init, subject)] }];
+  const advice = adviceOnInitChoice({ ...init, message: cause }, choice, subject.cluster.metadata);
+  const says = `The Secret ${subject.names.unsealKey} is missing too. Load the saved seal key:`;
+  return [
+    { ...advice, says: `${advice.says}:` },
+    ...(lacksSealKey === true ? [{ says, actions: [loadKeyFile(subject)] }] : []),
+  ];
 }
 
 function actionFor(init: Condition, subject: Subject): Action {
@@ -25,7 +34,7 @@ function actionFor(init: Condition, subject: Subject): Action {
   if (awaitsSealKey(init)) return loadKeyFile(subject);
   if (init.reason === 'RestoreFailed')
     return action('describe', { kind: 'openbaorestore', name: initRestoreName(cluster) });
-  // Older operators do not report awaitsChoice, but their message has the command.
+  // Older operators report no candidates, and the oldest no awaitsChoice, but their message has the command.
   if (init.reason === 'SourceInUse' || subject.status.initFrom?.awaitsChoice === true)
     return action('chooseFirstBackup', { cluster, uid: subject.cluster.metadata.uid, backup: 'KEY' });
   // The other causes are in the store or in the spec, and the message has their fix.
@@ -79,10 +88,9 @@ export function hintOnKeptDisks(subject: Subject): Advice[] {
   const reason = pendingInit(subject)?.reason;
   if (reason !== 'SourceUnusable' && reason !== 'NoBackup') return [];
   const says =
-    'If you have kept the disks of the lost cluster, it needs no backup. Without them, this starts it empty:';
-  return [
-    { says, actions: [action('patchSpec', { cluster: subject.names.cluster, spec: { initFrom: null } })] },
-  ];
+    'Only if you have kept the disks of the lost cluster, it needs no backup. Without them, do not run this: it starts the cluster empty.';
+  const remove = action('patchSpec', { cluster: subject.names.cluster, spec: { initFrom: null } });
+  return [{ says, actions: [remove], comesLast: true }];
 }
 
 /** A hint for a cluster with backups that would, or might, come back empty. */

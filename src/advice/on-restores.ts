@@ -4,6 +4,7 @@ import type { Stored } from '../kube/object.ts';
 import { hasEnded, isRestoreOf, restoreAfter } from '../model/restores.ts';
 import { action } from './actions.ts';
 import type { Advice } from './advice.ts';
+import { restoreOffer } from './choices.ts';
 import type { ObservedCluster, Subject } from './subject.ts';
 
 /** Milliseconds for which a restore is shown after it has ended. */
@@ -57,4 +58,13 @@ export function hintOnRestore({ status, restores, names }: Subject): Advice[] {
   const says =
     'The latest backup to restore still has the data from before this restore. If the restored data is right, back it up:';
   return [{ says, actions: [action('backUp', { cluster: names.cluster })] }];
+}
+
+/** The backups to choose from, if the last restore has failed because one has to be named. */
+export function hintOnRefusal(subject: Subject): Advice[] {
+  const restore = recentRestores(subject).at(-1);
+  const refusal = restore?.status?.refusal;
+  if (restore === undefined || refusal === undefined) return [];
+  const says = `If you still want the restore ${restore.metadata.name}, repeat it with one of these backups:`;
+  return [{ says, offer: restoreOffer(refusal, restore), actions: [] }];
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { choiceSchema } from './candidates.ts';
 import type { OpenBaoCluster } from './cluster/resource.ts';
 import { commonStatus } from './condition.ts';
 import { sourceSchema } from './restore-source.ts';
@@ -68,6 +69,21 @@ export const RESTORE_STEPS = ['AddSeal', 'AddDisabledSeal', 'Restart', 'Unseal',
 /** One of {@link RESTORE_STEPS}. */
 export type RestoreStep = (typeof RESTORE_STEPS)[number];
 
+const candidateSchema = choiceSchema.shape.candidates.unwrap().element.extend({
+  copy: z.string().optional().describe('The copy that has it, if that is not the source of this restore.'),
+});
+
+const refusalSchema = z.object({
+  cause: z.string().describe('Why, without the candidates and commands.'),
+  ...choiceSchema.shape,
+  candidates: z.array(candidateSchema).optional().describe('The backups to choose from, newest first.'),
+});
+
+/** Why the latest backup was not restored, with the backups to choose from. */
+export type RestoreRefusal = z.output<typeof refusalSchema>;
+/** The backups of a {@link RestoreRefusal}. */
+export type RestoreChoice = Omit<RestoreRefusal, 'cause'>;
+
 /** `status` of an OpenBaoRestore. */
 export const restoreStatusSchema = z.object({
   ...commonStatus,
@@ -95,6 +111,9 @@ export const restoreStatusSchema = z.object({
     .string()
     .optional()
     .describe('Failure code of a restore that is Failed, if the cause has one.'),
+  refusal: refusalSchema
+    .optional()
+    .describe('Set if the restore has failed because a backup has to be named.'),
   key: z.string().optional().describe('Object key of the backup that is restored.'),
   sealKeyId: z.string().optional().describe('ID of the seal key that this backup needs, if it is known.'),
   rootSealKeyId: z
@@ -130,9 +149,11 @@ export interface OpenBaoRestore extends Pick<OpenBaoCluster, 'apiVersion' | 'met
     readonly source?: {
       readonly key?: string;
       readonly before?: string;
-      readonly asOf?: string;
-      readonly copy?: string;
+      readonly asOf?: string | undefined;
+      readonly copy?: string | undefined;
+      readonly target?: object;
     };
+    readonly tokenSecretRef?: { readonly name: string };
   };
   readonly status?: RestoreStatus;
 }

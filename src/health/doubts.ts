@@ -11,6 +11,7 @@ const CAUSES: Readonly<Record<string, (other: string) => string>> = {
   SharedFolder: (other) => `shares its folder with the cluster that has made ${other}`,
   OtherOrigin: (other) => `has another origin than ${other}`,
   Unusable: (other) => `is older than ${other}, which cannot be used`,
+  DatedInFuture: () => 'is dated in the future',
   Misdated: (other) => `has the later date, but ${other} was stored later`,
 };
 

@@ -106,6 +106,39 @@ test('INIT-2: a cluster that is created again keeps what its volume has, even wi
   expect(await space().kubectl('get', 'openbaorestores', '--output=name')).toBe('');
 });
 
+/** The commands of the candidates in an output, newest first. */
+const commandsIn = (output: string): string[] => output.match(/(?<=^ {2})kubectl .*/gm) ?? [];
+
+test('a refused restore and initFrom print a command for each candidate, which works as it is printed', async () => {
+  await asAdmin(
+    'bao secrets enable -path=spare kv; for n in 1 2 3 4; do bao write spare/$n value=spare; done',
+  );
+  await backUp('with-spare');
+  await asAdmin('bao secrets disable spare');
+  await backUp('without-spare');
+  await untilCondition(space(), 'bao', { type: 'RetentionHeld', status: 'True' });
+  const refused = await terminal().type('kubectl openbao restore --yes --wait');
+  const restore = expect.stringMatching(/^kubectl openbao restore bao --wait --backup=[a-z]{8} --yes$/);
+  expect([refused.code, commandsIn(refused.output)]).toEqual([2, [restore, restore]]);
+  expect(refused.output).toMatch(/made .* ago\n[^]*Servers +bao-0[^]*Loses/);
+  expect(await terminal().type(commandsIn(refused.output)[1] ?? '')).toMatchObject({ code: 0 });
+  expect(await asAdmin('bao read -field=value spare/1')).toBe('spare');
+
+  (await TestNamespace.create(space().name, { exactName: true })).client.close();
+  await sync();
+  await untilWaiting('SourceUnusable');
+  const { output } = await terminal().type('kubectl openbao status');
+  const choose = expect.stringMatching(/^kubectl annotate .*\.snap$/);
+  expect(commandsIn(output)).toEqual([choose, choose]);
+  expect(output).toMatch(/Loses[^]*seal-key load FILE[^]*kept the disks/);
+  expect(await terminal().type(commandsIn(output)[1] ?? '')).toMatchObject({ code: 0 });
+  await untilWaiting('SealKeyMissing');
+  const loaded = await terminal().type('kubectl openbao seal-key load bao-seal-key.yaml');
+  expect(loaded).toMatchObject({ code: 0 });
+  await untilReady();
+  expect(await asAdmin('bao read -field=value spare/1')).toBe('spare');
+}, 900_000);
+
 test('DRILL-18: a cluster that came back empty gets its data with the commands that status prints', async () => {
   await backUp('last');
   const { spec } =

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { choiceSchema } from '../candidates.ts';
 
 /** A number of things in a status. */
 export const count = z.int().min(0);
@@ -238,6 +239,7 @@ export const backupStatusSchema = z.object({
         })
         .optional()
         .describe('Why that restore is refused.'),
+      ...choiceSchema.shape,
     })
     .optional()
     .describe('What latest meant at the last backup or listing. Absent with an executor before 0.3.0.'),

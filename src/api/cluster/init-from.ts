@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { choiceSchema } from '../candidates.ts';
 import type { ConditionType } from '../condition.ts';
 import { sourceSchema } from '../restore-source.ts';
 import type { CelRule } from '../schema.ts';
@@ -43,6 +44,24 @@ export const initFromRules: readonly CelRule[] = [
   },
 ];
 
+const candidateSchema = choiceSchema.shape.candidates.unwrap().element.extend({
+  source: z
+    .object({
+      copy: z.string().optional().describe("Name of the copy; absent for the cluster's own folder."),
+    })
+    .optional()
+    .describe('What spec.initFrom.source has to be for it, if it is in another store than the present one.'),
+  isChosen: z
+    .boolean()
+    .optional()
+    .describe('Whether the annotation names it already. spec.initFrom.source.key confirms that.'),
+});
+
+/** A backup that a cluster may start with. */
+export type InitCandidate = z.output<typeof candidateSchema>;
+/** The backups that a cluster may start with. There may be none that is known. */
+export type InitChoice = Pick<z.output<typeof initFromStatusSchema>, 'candidates' | 'moreCandidates'>;
+
 /** `status.initFrom` of an OpenBaoCluster. */
 export const initFromStatusSchema = z
   .object({
@@ -51,6 +70,10 @@ export const initFromStatusSchema = z
     time: z.string().meta({ format: 'date-time' }).optional().describe('When that backup was started.'),
     sealKeyIds: z.array(z.string()).optional().describe('IDs of the seal keys that it needs.'),
     awaitsChoice: z.boolean().optional().describe('Whether naming a backup in an annotation ends the wait.'),
+    cause: z.string().optional().describe('With awaitsChoice: why, without the candidates and commands.'),
+    candidates: z.array(candidateSchema).optional().describe('The backups to start with, newest first.'),
+    moreCandidates: choiceSchema.shape.moreCandidates,
+    lacksSealKey: z.boolean().optional().describe('With awaitsChoice: whether the seal key is missing too.'),
     unchecked: z
       .string()
       .optional()

@@ -1,7 +1,7 @@
-import type { RestoreStatus } from '../../api/restore.ts';
+import type { RestoreRefusal, RestoreStatus } from '../../api/restore.ts';
 import { withoutStop } from '../../base/failure.ts';
 import { ENDS, isInitRestore, type Phase } from '../../model/restores.ts';
-import { failedMessage } from './failed-message.ts';
+import { failedMessage, refusedMessage } from './failed-message.ts';
 import type { Observed } from './observed.ts';
 import { phaseOf, PHASES, type Act } from './phases.ts';
 
@@ -29,14 +29,17 @@ export function decide(seen: Observed): Step {
   if (row === undefined) throw new Error(`no step for phase ${before}`);
   const { act, next: phase = before, keep } = row;
   const message = row.message(seen);
-  if (phase === 'Failed') return { act, progress: { ...failed(message, seen), ...keep?.(seen) } };
+  const kept = keep?.(seen);
+  if (phase === 'Failed') return { act, progress: { ...failed(message, seen, kept?.refusal), ...kept } };
   const poll = ENDS.has(phase) ? {} : { requeueAfter: POLL_INTERVAL };
-  return { act, progress: { phase, message, ...keep?.(seen), ...poll } };
+  return { act, progress: { phase, message, ...kept, ...poll } };
 }
 
-function failed(cause: string, seen: Observed): RestoreProgress {
+function failed(cause: string, seen: Observed, refusal: RestoreRefusal | undefined): RestoreProgress {
   const ofJob = seen.job?.outcome?.failure?.code;
   const failureCode = ofJob ?? seen.failure?.code;
+  if (refusal !== undefined)
+    return { phase: 'Failed', message: refusedMessage(refusal, seen.restore), failureCode };
   // The Job for the pre-restore backup reads other data.
   const sourceFailure = seen.due === 'snapshot' ? undefined : ofJob;
   // The operator retries the restore of spec.initFrom itself.

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Observed } from './observed.ts';
 import { decide } from './decide.ts';
+import { TWO_LOSSES } from '../../health/testing/verdicts.ts';
 import { AS_LATEST } from '../../model/restores.ts';
 import { checkJob } from './jobs.ts';
 import { aContext } from './testing/restores.ts';
@@ -15,6 +16,7 @@ function afterCheck(verified: object, source: object = {}, ...restores: object[]
 }
 
 const earlier = (status: object = {}, cluster = 'bao'): object => ({
+  metadata: { name: 'earlier' },
   spec: { cluster, source: { copy: 'offsite' } },
   status: { phase: 'Completed', key: `second/${OLDER}`, startTime: '2026-12-17T09:00:00Z', ...status },
 });
@@ -90,4 +92,49 @@ test.each([
   const job = { job: {}, outcome: { report: { verified: { key: LATEST } } } };
   const seen = { restore, wanted: context.wanted, elapsed: 0, due: 'check', job };
   expect(decide(seen as unknown as Observed).progress.phase).toBe(phase);
+});
+
+function refused(outcome: object, wanted: object = {}) {
+  const context = aContext({ status: { phase: 'Preparing' }, wanted });
+  const seen = { ...context, elapsed: 0, due: 'check', job: { job: {}, outcome } };
+  return decide(seen as unknown as Observed).progress;
+}
+
+const IN_DOUBT = {
+  report: { verified: { key: TWO_LOSSES.latest, doubt: TWO_LOSSES.doubt }, verdict: TWO_LOSSES },
+};
+const AMBIGUOUS = {
+  failure: { code: 'config', message: 'ambiguous', hint: 'kubectl openbao cut' },
+  report: { verdict: TWO_LOSSES },
+};
+
+test.each([IN_DOUBT, AMBIGUOUS])(
+  'a refusal has every candidate, with a command that repeats the restore',
+  (outcome) => {
+    const wanted = {
+      source: { copy: 'offsite', before: '2026-12-19T00:00:00Z' },
+      tokenSecretRef: { name: 'login' },
+    };
+    const { phase, failureCode, refusal, message } = refused(outcome, wanted);
+    expect([phase, failureCode, refusal?.candidates]).toEqual(['Failed', 'config', TWO_LOSSES.candidates]);
+    expect(message.match(/kubectl .*/g)).toEqual(
+      TWO_LOSSES.candidates.map(
+        ({ key }) =>
+          `kubectl openbao restore bao --backup=${key} --copy=offsite --token-secret=login --namespace=team`,
+      ),
+    );
+  },
+);
+
+test.each([{ force: true }, { preRestoreSnapshot: false }, { source: { target: { bucket: 'old' } } }])(
+  'with %j, which the plugin cannot repeat, a refusal has the keys and no command',
+  (wanted) => {
+    const { message } = refused(IN_DOUBT, wanted);
+    expect(message).toContain(`\n${TWO_LOSSES.latest}: made`);
+    expect(message).not.toContain('kubectl');
+  },
+);
+
+test('the backup of a restore from a copy is offered with that copy', () => {
+  expect(afterCheck({}, {}, earlier()).message).toContain(`--backup=second/${OLDER} --copy=offsite`);
 });

@@ -1,5 +1,14 @@
-import type { OpenBaoRestore } from '../../api/restore.ts';
+import type { ReportedDoubt, ReportedVerdict } from '../../api/report.ts';
+import type { OpenBaoRestore, RestoreChoice, RestoreRefusal } from '../../api/restore.ts';
+import { sentence } from '../../base/failure.ts';
 import type { Stored } from '../../kube/object.ts';
+import {
+  namedCandidate,
+  choiceIn,
+  hasCandidates,
+  mergeCandidates,
+  restoredCandidate,
+} from '../../health/candidates.ts';
 import { describeDoubt, doubtIn } from '../../health/doubts.ts';
 import { AS_LATEST, restoreAfter } from '../../model/restores.ts';
 import type { Observed } from './observed.ts';
@@ -10,22 +19,34 @@ export function asksForLatest({ restore, wanted }: Pick<Observed, 'restore' | 'w
 }
 
 /** Why the latest backup is not restored: the executor doubts it, a restore that the store cannot know has followed, or it is not the one that was shown. */
-export function whyRefused(seen: Observed): string | undefined {
-  const verified = asksForLatest(seen) ? seen.job?.outcome?.report?.verified : undefined;
-  if (verified === undefined) return undefined;
-  const { key } = verified;
-  const restored = describe(laterRestore(seen, key));
-  const doubt = restored === undefined ? doubtIn(verified) : { reason: 'Restored', alternative: restored };
-  const cause = doubt ? describeDoubt(doubt, key) : otherThanShown(seen, key);
-  return (
-    cause &&
-    `the latest backup, ${key}, ${cause}. Name the one that you want: with --backup, or in source.key of a new OpenBaoRestore`
-  );
+export function whyRefused(seen: Observed): RestoreRefusal | undefined {
+  const { report, failure } = (asksForLatest(seen) && seen.job?.outcome) || {};
+  const { verified, verdict } = report ?? {};
+  if (verified !== undefined)
+    return refusalOf(seen, { latest: verified.key, doubt: doubtIn(verified), ...verdict });
+  if (failure === undefined || verdict === undefined || !hasCandidates(verdict)) return undefined;
+  // The hint ends with the same candidates as text, and may be cut.
+  return { cause: sentence({ ...failure, hint: undefined }), ...choiceIn(verdict) };
 }
 
-function otherThanShown({ wanted }: Observed, key: string): string | undefined {
-  const shown = wanted?.source.key ?? key;
-  return shown === key ? undefined : `is not ${shown}, which was shown`;
+function refusalOf(seen: Observed, verdict: ReportedVerdict): RestoreRefusal | undefined {
+  const { latest } = verdict;
+  const later = laterRestore(seen, latest);
+  const shown = seen.wanted?.source.key ?? latest;
+  const doubt = doubtAfter(later) ?? verdict.doubt;
+  if (doubt === undefined && shown === latest) return undefined;
+  const problem = doubt ? describeDoubt(doubt, latest) : `is not ${shown}, which was shown`;
+  const others: NonNullable<RestoreChoice['candidates']> = [
+    namedCandidate(latest, 'the latest backup'),
+    ...(later ? [restoredCandidate(later)] : []),
+    namedCandidate(shown, 'the backup that was shown as the latest', { own: latest }),
+  ];
+  const { candidates, moreCandidates } = choiceIn(verdict);
+  return {
+    cause: `the latest backup, ${latest}, ${problem}`,
+    candidates: mergeCandidates([candidates], others),
+    moreCandidates,
+  };
 }
 
 function laterRestore(
@@ -40,8 +61,9 @@ function laterRestore(
   return restoreAfter(key, restores, { cluster, before: before ?? asOf });
 }
 
-function describe(restore: Stored<OpenBaoRestore> | undefined): string | undefined {
+function doubtAfter(restore: Stored<OpenBaoRestore> | undefined): ReportedDoubt | undefined {
   const { copy } = restore?.spec?.source ?? {};
   const key = restore?.status?.key;
-  return key && (copy === undefined ? key : `${key} of copy ${copy}`);
+  if (key === undefined) return undefined;
+  return { reason: 'Restored', alternative: copy === undefined ? key : `${key} of copy ${copy}` };
 }

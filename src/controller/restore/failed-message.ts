@@ -1,4 +1,6 @@
-import type { OpenBaoRestore } from '../../api/restore.ts';
+import { conditionMessage } from '../../advice/advice.ts';
+import { restoreOffer } from '../../advice/choices.ts';
+import type { OpenBaoRestore, RestoreRefusal } from '../../api/restore.ts';
 import { withoutStop } from '../../base/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 
@@ -36,4 +38,13 @@ export function failedMessage(
   const keep = asOf === undefined ? '' : '. Set source.asOf there too';
   const other = copy === undefined && STORE_LOST.has(sourceFailure) ? `. ${TRY_A_COPY}` : '';
   return `${withoutStop(cause)}. The cluster's data is unchanged. ${advice}${keep}${other}`;
+}
+
+/** The message of a restore that needs the name of a backup. It ends with the candidates. */
+export function refusedMessage(refusal: RestoreRefusal, restore: Stored<OpenBaoRestore>): string {
+  const says = `${refusal.cause}. The cluster's data is unchanged. Name one of these backups, with --backup or in source.key of a new OpenBaoRestore`;
+  return conditionMessage(
+    { says, offer: restoreOffer(refusal, restore), actions: [] },
+    restore.metadata.namespace,
+  );
 }

@@ -34,7 +34,7 @@ interface Row {
     seen: Observed,
   ) => Pick<
     RestoreStatus,
-    keyof VerifiedBackup | 'snapshot' | 'job' | 'waitingForUser' | 'warning' | 'failureCode'
+    keyof VerifiedBackup | 'snapshot' | 'job' | 'waitingForUser' | 'warning' | 'failureCode' | 'refusal'
   >;
 }
 
@@ -217,6 +217,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       when: (seen) => seen.due === 'check' && reportOf(seen)?.verified === undefined,
       next: 'Failed',
       message: (seen) => causeOf(seen) ?? 'the report of the verification was lost',
+      keep: (seen) => ({ refusal: whyRefused(seen) }),
     },
     {
       when: (seen) => seen.due === 'check' && whyUnfit(seen) !== undefined,
@@ -227,8 +228,8 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     {
       when: (seen) => seen.due === 'check' && whyRefused(seen) !== undefined,
       next: 'Failed',
-      message: (seen) => whyRefused(seen) ?? '',
-      keep: () => ({ failureCode: 'config' }),
+      message: (seen) => whyRefused(seen)?.cause ?? '',
+      keep: (seen) => ({ failureCode: 'config', refusal: whyRefused(seen) }),
     },
     {
       when: ({ due }) => due === 'check',

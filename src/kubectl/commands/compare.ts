@@ -1,18 +1,22 @@
 import type { Command } from 'commander';
+import type { Candidate } from '../../api/candidates.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { readCompared, type Compared } from '../../api/difference.ts';
-import { unsealKeySource, type UnsealKeySource } from '../../api/unseal-keys.ts';
+import { unsealKeySource } from '../../api/unseal-keys.ts';
 import { Failure } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
 import type { Stored } from '../../kube/object.ts';
 import { describeCompared } from '../../recovery/describe-compared.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
 import type { Access } from '../connection/access.ts';
-import { execInSandboxPod } from '../jobs/exec-executor.ts';
+import { execInSandboxPod, type ExecOptions } from '../jobs/exec-executor.ts';
 import { withLiveServer } from '../live/session.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
 import { asOfFlags, asOfOption, unsealKeysOption, type AsOfFlag, type UnsealKeysFlag } from './flags.ts';
 import { clusterArgument, newCommand, type Context } from './context.ts';
+import { repeatCommand } from './repeat.ts';
+
+type CompareFlags = AsOfFlag & UnsealKeysFlag;
 
 /** A token that may read snapshots can read all data, and so may see all names. */
 const SNAPSHOT = 'sys/storage/raft/snapshot';
@@ -32,16 +36,18 @@ export function compareCommand(context: Context): Command {
     .addArgument(clusterArgument())
     .addOption(asOfOption())
     .addOption(unsealKeysOption())
-    .action(
-      async (one: string, other: string, name: string | undefined, options: AsOfFlag & UnsealKeysFlag) => {
-        const args = [...asOfFlags(options), '--', one, other];
-        const unsealKeys = unsealKeySource(options.unsealKeysFile, context.process, context.signal);
-        const access = await context.connect('change');
-        const cluster = await findAppliedCluster(access, name, context);
-        const compared = await compare(access, cluster, args, { ...context, unsealKeys });
-        context.output(compared, () => describeCompared(compared));
-      },
-    );
+    .action(async function (one: string, other: string, name: string | undefined, options: CompareFlags) {
+      const args = [...asOfFlags(options), '--', one, other];
+      const unsealKeys = unsealKeySource(options.unsealKeysFile, context.process, context.signal);
+      const access = await context.connect('change');
+      const cluster = await findAppliedCluster(access, name, context);
+      const commandFor = ({ key, id = key }: Candidate): string => {
+        const backups = [one, other].map((backup) => (backup === 'latest' ? id : backup));
+        return repeatCommand(this, access, [...backups, cluster.metadata.name]);
+      };
+      const compared = await compare(access, cluster, args, { ...context, unsealKeys, commandFor });
+      context.output(compared, () => describeCompared(compared));
+    });
 }
 
 /**
@@ -52,8 +58,9 @@ async function compare(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   args: readonly string[],
-  { process, log, signal, unsealKeys }: Context & { readonly unsealKeys: UnsealKeySource },
+  options: Context & ExecOptions,
 ): Promise<Compared> {
+  const { process, log, signal } = options;
   await withLiveServer(access, cluster, { env: process.env, log, signal }, async (live) => {
     const permissions = await readPermissions(live);
     if (await permissions.allow('read', SNAPSHOT)) return;
@@ -61,11 +68,7 @@ async function compare(
       hint: `Its policy needs: path "${SNAPSHOT}" { capabilities = ["read"] }`,
     });
   });
-  const { compared } = await execInSandboxPod(access, cluster, ['compare', ...args], {
-    log,
-    signal,
-    unsealKeys,
-  });
+  const { compared } = await execInSandboxPod(access, cluster, ['compare', ...args], options);
   const found = readCompared(compared);
   if (found !== undefined) return found;
   throw new Failure('config', 'the backup executor sent no result that this plugin can read', {

@@ -172,13 +172,10 @@ export async function requestListing(
 }
 
 /** Formats the result for a terminal. */
-export function describeDoctorResult({
-  check,
-  failure,
-  copies = [],
-  attention,
-  unchecked,
-}: DoctorResult): Words {
+export function describeDoctorResult(
+  { check, failure, copies = [], attention, unchecked }: DoctorResult,
+  now = new Date(),
+): Words {
   const withoutFindings =
     failure === undefined
       ? 'Login and bucket were not tested: spec.backup is not set, or a Secret that it names is not usable.'
@@ -189,7 +186,7 @@ export function describeDoctorResult({
       ...(hasFindings ? describeCheck(check) : [withoutFindings]),
       ...copies.flatMap(describeCopyCheck),
       ...unchecked.flatMap((what) => ['', noteUnchecked(what)]),
-      ...describeAttention(attention),
+      ...describeAttention(attention, now),
     ],
     '\n',
   );

@@ -1,8 +1,13 @@
 import type { Command } from 'commander';
+import { describeOffer, wordOffer, type Offer } from '../../advice/advice.ts';
+import { initOffer, restoreOffer } from '../../advice/choices.ts';
+import { pendingInit } from '../../advice/on-init.ts';
 import { backupListing } from '../../api/backup-rows.ts';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { HelpText } from '../../base/help.ts';
 import { joinWords, note, type Words } from '../../base/words.ts';
 import { printable } from '../../base/layout.ts';
+import type { Stored } from '../../kube/object.ts';
 import { listBackups, withMissingLatest, type BackupList } from '../jobs/list.ts';
 import { copyOption, type CopyFlag } from '../jobs/use-copy.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
@@ -29,8 +34,35 @@ export function listCommand({ connect, output, process, log, signal }: Context):
       const cluster = await findAppliedCluster(access, name, { log, signal });
       const listed = await listBackups(access, cluster, { log, signal, copy: options.copy }, flags);
       const list = (options.copy ?? options.asOf) === undefined ? withMissingLatest(listed, cluster) : listed;
-      output(list, () => describeList(list, process.stdout.isTTY));
+      const offer = wordOffer(offerIn(list, cluster, options), access.typed);
+      const choice = [
+        'The latest backup is in doubt. Choose one of these:',
+        describeOffer(offer, new Date()),
+      ];
+      output(list, () =>
+        joinWords(
+          [describeList(list, process.stdout.isTTY), ...(offer.candidates.length > 0 ? choice : [])],
+          '\n\n',
+        ),
+      );
     });
+}
+
+/** The candidates of a list, with the commands that restore from the same store. A cluster that waits for its first data has others. */
+export function offerIn(
+  { candidates = [], moreCandidates }: BackupList,
+  cluster: Stored<OpenBaoCluster>,
+  { copy, asOf }: AsOfFlag & CopyFlag,
+): Offer {
+  if (pendingInit({ cluster }) === undefined) {
+    const spec = { cluster: cluster.metadata.name, source: { copy, asOf } };
+    return restoreOffer({ candidates, moreCandidates }, { spec });
+  }
+  const source = copy === undefined ? undefined : { copy };
+  return initOffer(
+    { candidates: candidates.map((each) => ({ ...each, source })), moreCandidates },
+    cluster.metadata,
+  );
 }
 
 function describeList({ backups, notes }: BackupList, isTerminal: boolean): Words {

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import type { Candidate } from '../../api/candidates.ts';
 import type { Found } from '../../api/recovered-folder.ts';
 import type { Miss, RecoveredSecret, RecoveredVersion } from '../../api/recovered.ts';
 import { unsealKeySource } from '../../api/unseal-keys.ts';
@@ -29,6 +30,7 @@ import { findAppliedCluster } from '../state/find-cluster.ts';
 import { asOfFlags, asOfOption, unsealKeysOption, type AsOfFlag, type UnsealKeysFlag } from './flags.ts';
 import { clusterArgument, newCommand, type Context } from './context.ts';
 import { administratorLogin } from './recover-login.ts';
+import { repeatCommand } from './repeat.ts';
 
 /** The flags of `recover`. */
 export interface RecoverOptions extends AsOfFlag, CopyFlag, FolderFlags, UnsealKeysFlag {
@@ -95,15 +97,23 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
     .option('--file <path>', 'write its values to a new JSON file instead of OpenBao')
     .option('--yes', 'do not ask for confirmation')
     .option('--other-cluster', 'with --yes: overwrite secrets although the backup is of another cluster')
-    .action(async (path: string, name: string | undefined, options: RecoverOptions) => {
+    .action(async (path: string, name: string | undefined, options: RecoverOptions, command: Command) => {
       requireFolderFlags(options);
       const unsealKeys = unsealKeySource(options.unsealKeysFile, process, signal);
       const access = await connect('change');
       const cluster = await findAppliedCluster(access, name, { log, signal });
       const inCopy = (key: string | undefined) => key && keyWith(cluster, options, key);
+      const commandFor = ({ key, id = key }: Candidate): string =>
+        repeatCommand(command, access, [path, cluster.metadata.name], { backup: id, before: undefined });
       const source: BackupSource = {
         runExecutor: (args) =>
-          execInSandboxPod(access, cluster, args, { log, signal, copy: options.copy, unsealKeys }),
+          execInSandboxPod(access, cluster, args, {
+            log,
+            signal,
+            copy: options.copy,
+            unsealKeys,
+            commandFor,
+          }),
         lastGood: inCopy(cluster.status?.backup?.retentionHeld?.lastGood),
         onMiss: () => notSearched(cluster.status?.backup?.earlierTargets).forEach((line) => log(line)),
       };

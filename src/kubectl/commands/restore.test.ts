@@ -5,7 +5,8 @@ import type { Words } from '../../base/words.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { AS_LATEST, OpenBaoRestores } from '../../model/restores.ts';
 import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
-import { chooseBackup, requireNotDiscarded } from '../state/choose-backup.ts';
+import { requireNotDiscarded } from '../state/choose-backup.ts';
+import { choose, FLAGS_ONLY } from '../testing/choices.ts';
 import { describeRestore } from '../render/restore.ts';
 import { readOperands, requireLogin, untilRestored, restoreCommand } from './restore.ts';
 
@@ -34,15 +35,15 @@ test.each([
   ],
 ])('takes %s', (_what, selector, choice) => {
   const isLatest = Object.keys(selector).length === 0 || undefined;
-  expect(chooseBackup({ status }, selector)).toEqual({ ...choice, isLatest });
+  expect(choose({ status }, selector)).toEqual({ ...choice, isLatest });
 });
 
 test('never takes what was saved before a restore, unless it is named', () => {
   const replaced: BackupMade = { ...made(19), kind: 'pre-restore' };
   const after = { backup: { lastSuccess: replaced, recent: [replaced, newest, older] } };
-  expect(chooseBackup({ status: after }, {})).toEqual({ source: {}, known: undefined });
-  expect(chooseBackup({ status: after }, { before: '2026-12-20' }).known).toBe(newest);
-  expect(chooseBackup({ status: after }, { backup: replaced.key }).known).toBe(replaced);
+  expect(choose({ status: after }, {})).toEqual({ source: {}, known: undefined });
+  expect(choose({ status: after }, { before: '2026-12-20' }).known).toBe(newest);
+  expect(choose({ status: after }, { backup: replaced.key }).known).toBe(replaced);
 });
 
 test('refuses the latest backup after a restore of another one, and offers that', () => {
@@ -50,9 +51,12 @@ test('refuses the latest backup after a restore of another one, and offers that'
   const restoreAt = (startTime: string) => {
     const spec = { cluster: 'bao', source: { copy: 'offsite' } };
     const restore = { metadata: { name: 'undo' }, spec, status: { key: older.key, startTime } };
-    requireNotDiscarded({ metadata: { name: 'bao' } } as never, { source: { key }, known: undefined }, [
-      restore as never,
-    ]);
+    requireNotDiscarded(
+      { metadata: { name: 'bao' } } as never,
+      { source: { key }, known: undefined },
+      [restore as never],
+      FLAGS_ONLY,
+    );
   };
   expect(() => restoreAt('2026-12-18T09:00:00Z')).toThrow(
     expect.objectContaining({ hint: expect.stringContaining(`--backup=${older.key} --copy=offsite`) }),
@@ -61,27 +65,27 @@ test('refuses the latest backup after a restore of another one, and offers that'
 });
 
 test('refuses a key together with a time, which would have no effect', () => {
-  expect(() => chooseBackup({ status }, { backup: older.key, before: '2026-12-18' })).toThrow('--before');
+  expect(() => choose({ status }, { backup: older.key, before: '2026-12-18' })).toThrow('--before');
 });
 
 test('leaves the choice to the operator where the status knows no backup', () => {
-  expect(chooseBackup({ status: {} }, {})).toEqual({ source: {}, known: undefined });
+  expect(choose({ status: {} }, {})).toEqual({ source: {}, known: undefined });
 });
 
 test('with --as-of leaves the choice to the executor, whatever the status has', () => {
   const asOf = '2020-01-01T00:00:00.000Z';
   const emptied = { backup: { count: 0, lastLoss: { time: newest.time, count: 2, asOf } } };
-  expect(() => chooseBackup({ status: emptied }, {})).toThrow(
+  expect(() => choose({ status: emptied }, {})).toThrow(
     expect.objectContaining({ hint: expect.stringContaining(`--as-of=${asOf}`) }),
   );
-  expect(chooseBackup({ status: emptied }, { asOf })).toEqual({ source: { asOf }, known: undefined });
-  expect(chooseBackup({ status }, { asOf }).source).toEqual({ asOf });
-  expect(chooseBackup({ status }, { asOf, backup: 'x' }).source).toEqual({ asOf, key: 'x' });
-  expect(() => chooseBackup({ status }, { asOf: '2999-01-01' })).toThrow('is in the future');
+  expect(choose({ status: emptied }, { asOf })).toEqual({ source: { asOf }, known: undefined });
+  expect(choose({ status }, { asOf }).source).toEqual({ asOf });
+  expect(choose({ status }, { asOf, backup: 'x' }).source).toEqual({ asOf, key: 'x' });
+  expect(() => choose({ status }, { asOf: '2999-01-01' })).toThrow('is in the future');
 });
 
 test('refuses an invalid time', () => {
-  expect(() => chooseBackup({ status }, { before: 'friday' })).toThrow('--before: "friday" is not a time');
+  expect(() => choose({ status }, { before: 'friday' })).toThrow('--before: "friday" is not a time');
 });
 
 test('needs a token for external servers only', () => {
@@ -101,31 +105,41 @@ const withStatus = (more: object): { status: typeof status } => ({
 });
 
 test.each([
-  ['a predecessor', { predecessor }, /old.snap\n.*2026-12-10.*\n.*8 backups of the earlier/, 'created again'],
+  [
+    'a predecessor',
+    { predecessor },
+    /old.snap: made 2026-12-10.*\n.*8 backups of the earlier/,
+    'created again',
+  ],
   [
     'several predecessors',
     { predecessor: { ...predecessor, clusters: 2 } },
-    /old.snap\n.*\n.*last of 2 earlier clusters[^]*openbao list/,
+    /old.snap: .*\n.*openbao list.*last of 2 earlier clusters/,
     'created again',
   ],
   [
     'held retention',
     { retentionHeld: { ...retentionHeld, lastGood: 'prod/bao/a b.snap' } },
-    /--backup='prod\/bao\/a b.snap'\n.*has the lost data/,
+    /has the lost data\n.*\n +--backup='prod\/bao\/a b.snap'/,
     'may lack data',
   ],
   ['held retention without a last good backup', { retentionHeld }, /--backup=\S+17.snap/, 'may lack data'],
-  ['a damaged backup', { rehearsal: { lastFailure } }, /18.snap\n.*\n.*damaged\n.*17.snap/, 'damaged'],
+  [
+    'a damaged backup',
+    { rehearsal: { lastFailure } },
+    /18.snap: .*\n.*damaged\n[^]*--backup=\S+17.snap/,
+    'damaged',
+  ],
 ])('with %s, lists the candidates and lets the user choose', (_what, more, candidates, warning) => {
   const cluster = { metadata: { name: 'bao', namespace: 'prod' }, ...withStatus(more) };
-  expect(() => chooseBackup(cluster, {})).toThrow(
+  expect(() => choose(cluster, {})).toThrow(
     expect.objectContaining({ code: 'config', hint: expect.stringMatching(candidates) }),
   );
-  expect(chooseBackup(cluster, { before: '2026-12-18' })).toEqual({
+  expect(choose(cluster, { before: '2026-12-18' })).toEqual({
     source: { before: '2026-12-18T00:00:00.000Z' },
     known: older,
   });
-  const named = chooseBackup(cluster, { backup: newest.key });
+  const named = choose(cluster, { backup: newest.key });
   expect(describeRestore(cluster as never, named, new Date())).toMatch(
     new RegExp(`^Warning .*${warning}`, 'm'),
   );
@@ -133,26 +147,26 @@ test.each([
 
 test('a time does not select a damaged backup', () => {
   const cluster = withStatus({ rehearsal: { lastFailure } });
-  expect(() => chooseBackup(cluster, { before: '2026-12-19' })).toThrow(`found ${newest.key} damaged`);
+  expect(() => choose(cluster, { before: '2026-12-19' })).toThrow(`found ${newest.key} damaged`);
 });
 
 test("takes the predecessor's latest backup while the cluster has none of its own", () => {
   const verdict = { latest: predecessor.backup };
-  expect(chooseBackup({ status: { backup: { predecessor, verdict } } }, {})).toMatchObject({
+  expect(choose({ status: { backup: { predecessor, verdict } } }, {})).toMatchObject({
     source: { key: predecessor.backup },
     isLatest: true,
   });
-  expect(chooseBackup({ status: { backup: { predecessor } } }, {}).source).toEqual({});
+  expect(choose({ status: { backup: { predecessor } } }, {}).source).toEqual({});
 });
 
 test.each(['Restored', 'Unusable', 'OfALaterRelease'])(
   "refuses the latest backup for the executor's doubt %s, and offers both",
   (reason) => {
     const verdict = { latest: newest.key, doubt: { reason, alternative: older.key } };
-    expect(() => chooseBackup({ status: { backup: { verdict } } }, {})).toThrow(
+    expect(() => choose({ status: { backup: { verdict } } }, {})).toThrow(
       expect.objectContaining({
         code: 'config',
-        hint: expect.stringMatching(`--backup=${older.key}[^]*--backup=${newest.key}`),
+        hint: expect.stringMatching(`--backup=${newest.key}[^]*--backup=${older.key}`),
       }),
     );
   },
@@ -163,24 +177,24 @@ test.each([
   ['an empty bucket and a time', { count: 0 }, { before: '2026-12-18' }],
 ])('with %s, refuses unless a key is given', (_what, backup, selector) => {
   const cluster = { status: { backup } };
-  expect(() => chooseBackup(cluster, selector)).toThrow(
+  expect(() => choose(cluster, selector)).toThrow(
     expect.objectContaining({ code: 'config', message: expect.stringContaining('the bucket had no backup') }),
   );
-  expect(chooseBackup(cluster, { backup: 'x' }).source).toEqual({ key: 'x' });
+  expect(choose(cluster, { backup: 'x' }).source).toEqual({ key: 'x' });
 });
 
 test.each([
   ['only a backup from before a restore', { count: 1, recent: [{ ...newest, kind: 'pre-restore' }] }, {}],
   ['a time before all backups', { count: 2, ...status.backup }, { before: '2026-12-01' }],
 ])('with %s in the status, the executor looks into the bucket', (_what, backup, selector) => {
-  expect(chooseBackup({ status: { backup } }, selector).source).not.toHaveProperty('key');
+  expect(choose({ status: { backup } }, selector).source).not.toHaveProperty('key');
 });
 
 test('for a time, shows the likely backup as such, with its warnings', () => {
   const cluster = { metadata: { name: 'bao', namespace: 'prod' }, ...withStatus({ retentionHeld }) };
-  expect(
-    describeRestore(cluster as never, chooseBackup(cluster, { before: '2026-12-19' }), new Date()),
-  ).toMatch(/latest before 2026-12-19.*\n +probably \S+18.snap\n.*\nWarning .*may lack data/);
+  expect(describeRestore(cluster as never, choose(cluster, { before: '2026-12-19' }), new Date())).toMatch(
+    /latest before 2026-12-19.*\n +probably \S+18.snap\n.*\nWarning .*may lack data/,
+  );
 });
 
 const lost = { time: newest.time, job: 'job', code: 'report-lost', message: '' };
@@ -195,17 +209,17 @@ test.each([
   ],
   ['a newer one is damaged', { unusable: { reason: 'BackupDamaged', backup: 'x' } }, 'x, is damaged'],
 ])('takes no backup for the latest if %s', (_what, more, message) => {
-  expect(() => chooseBackup(withStatus(more), {})).toThrow(message);
+  expect(() => choose(withStatus(more), {})).toThrow(message);
 });
 
 test('guesses no backup for a time if a report was lost', () => {
   const selector = { before: '2026-12-31' };
-  expect(chooseBackup(withStatus({}), selector).known).toBeDefined();
-  expect(chooseBackup(withStatus({ targetFailure: lost }), selector).known).toBeUndefined();
+  expect(choose(withStatus({}), selector).known).toBeDefined();
+  expect(choose(withStatus({ targetFailure: lost }), selector).known).toBeUndefined();
 });
 
 test('leaves the choice to the operator if the bucket has more backups than the status lists', () => {
-  expect(chooseBackup(withStatus({ count: 3 }), { before: '2026-12-01' }).source).toHaveProperty('before');
+  expect(choose(withStatus({ count: 3 }), { before: '2026-12-01' }).source).toHaveProperty('before');
 });
 
 test.each([
@@ -214,7 +228,7 @@ test.each([
 ])('with %j, warns that the latest backup is missing', (selector, warning) => {
   const unusable = { reason: 'BackupMissing', backup: 'lost.snap' };
   const cluster = { metadata: { name: 'bao', namespace: 'prod' }, ...withStatus({ unusable }) };
-  expect(describeRestore(cluster as never, chooseBackup(cluster, selector), new Date())).toContain(
+  expect(describeRestore(cluster as never, choose(cluster, selector), new Date())).toContain(
     `Warning   ${warning}`,
   );
 });
@@ -225,19 +239,19 @@ test('a backup of the data that a restore has discarded is checked again by the 
     metadata: { name: 'bao', namespace: 'prod' },
     status: { clusterId, backup: { lastSuccess, recent: [lastSuccess] } },
   });
-  expect(chooseBackup(clusterWith('1b7b7721-0000'), {}).source).toEqual({ key: lastSuccess.key });
+  expect(choose(clusterWith('1b7b7721-0000'), {}).source).toEqual({ key: lastSuccess.key });
   const restored = clusterWith('6d5487ce-0000');
-  expect(chooseBackup(restored, {}).isLatest).toBe(true);
-  const selected = chooseBackup(restored, { before: '2026-12-19' });
+  expect(choose(restored, {}).isLatest).toBe(true);
+  const selected = choose(restored, { before: '2026-12-19' });
   expect(describeRestore(restored as never, selected, new Date())).toMatch(/^Warning .*another cluster ID/m);
 });
 
 test('a cluster without backups leaves one predecessor to the executor, and does not choose between two', () => {
   const recent = [newest, older];
   const single = { recent, predecessor: { ...predecessor, backup: newest.key } };
-  expect(chooseBackup({ status: { backup: single } }, {})).toEqual({ source: {}, known: newest });
-  expect(() => chooseBackup({ status: { backup: { recent, predecessor } } }, {})).toThrow(
-    expect.objectContaining({ code: 'config', hint: expect.stringMatching(/old\.snap[^]*18\.snap/) }),
+  expect(choose({ status: { backup: single } }, {})).toEqual({ source: {}, known: newest });
+  expect(() => choose({ status: { backup: { recent, predecessor } } }, {})).toThrow(
+    expect.objectContaining({ code: 'config', hint: expect.stringMatching(/18\.snap[^]*old\.snap/) }),
   );
 });
 
@@ -247,7 +261,7 @@ test.each([
 ])('with Initialized %s, a warning that the restore waits for initFrom: %s', (initialized, isWarned) => {
   const conditions = [{ type: 'Initialized', status: initialized }];
   const cluster = { metadata: { name: 'bao', namespace: 'prod', uid: '1' }, status: { conditions } };
-  const text = describeRestore(cluster as never, chooseBackup({}, { backup: 'x' }), new Date());
+  const text = describeRestore(cluster as never, choose({}, { backup: 'x' }), new Date());
   expect(/^Warning .*waits for spec.initFrom[^]*init-from-1=KEY/m.test(text)).toBe(isWarned);
 });
 
@@ -258,6 +272,7 @@ test('Ctrl-C says that the restore continues, and how to cancel it', async () =>
   const waiting = untilRestored(access as never, restore as never, {
     log: (line: Words) => lines.push(String(line)),
     signal: stop.signal,
+    view: FLAGS_ONLY,
   });
   stop.abort(new Error('stopped'));
   await expect(waiting).rejects.toThrow();
@@ -274,6 +289,7 @@ test('after the limit of --wait, says that the restore continues', async () => {
     log: (line) => lines.push(String(line)),
     signal: new AbortController().signal,
     waitLimit: 1,
+    view: FLAGS_ONLY,
   });
   await expect(waiting).rejects.toMatchObject({
     code: 'interrupted',
@@ -287,10 +303,10 @@ test('offers candidates by their IDs, with the time', () => {
     (day) => `prod/bao/202612${day}T030000.000Z-scheduled-0123abcd.snap`,
   ) as [string, string];
   const verdict = { latest, doubt: { reason: 'Restored', alternative: good } };
-  expect(() => chooseBackup({ status: { backup: { verdict } } }, {})).toThrow(
+  expect(() => choose({ status: { backup: { verdict } } }, {})).toThrow(
     expect.objectContaining({
       hint: expect.stringMatching(
-        `--backup=${shortId(good)}\n +made at 2026-12-17.*\n +--backup=${shortId(latest)}\n`,
+        `--backup=${shortId(latest)}\n\n${shortId(good)}: made 2026-12-17[^]*--backup=${shortId(good)}$`,
       ),
     }),
   );
@@ -301,8 +317,8 @@ test('offers a candidate in the folder of another cluster by its full name', () 
     (name) => `prod/${name}/20261218T030000.000Z-manual-0123abcd.snap`,
   );
   const verdict = { latest, doubt: { reason: 'Restored', alternative: good } };
-  expect(() => chooseBackup({ status: { backup: { verdict } } }, {})).toThrow(
-    expect.objectContaining({ hint: expect.stringContaining(`--backup=${good}\n`) }),
+  expect(() => choose({ status: { backup: { verdict } } }, {})).toThrow(
+    expect.objectContaining({ hint: expect.stringMatching(new RegExp(`--backup=${good}$`, 'm')) }),
   );
 });
 

@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
+import type { ChoiceView } from '../../api/candidates.ts';
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { blockingStall } from '../../api/condition.ts';
-import type { OpenBaoRestore } from '../../api/restore.ts';
+import type { OpenBaoRestore, RestoreChoice } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
 import { confirm, type Question } from '../../base/prompt.ts';
@@ -14,9 +15,10 @@ import { action, commandOf } from '../../advice/actions.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
 import { warnIfInterrupted, type Progress } from '../jobs/wait-for-job.ts';
-import { keyOf } from '../jobs/list.ts';
+import { keyOf, withAllCandidates } from '../jobs/list.ts';
 import { copyOption } from '../jobs/use-copy.ts';
 import { describeRestore } from '../render/restore.ts';
+import { refusal } from '../state/candidates.ts';
 import {
   chooseBackup,
   requireNotDiscarded,
@@ -27,6 +29,7 @@ import { findAppliedCluster, listClusters } from '../state/find-cluster.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
 import { asOfFlags, asOfOption, addWaitOption, type WaitFlag } from './flags.ts';
 import { clusterArgument, newCommand, type Context } from './context.ts';
+import { repeatCommand } from './repeat.ts';
 
 interface RestoreFlags extends BackupSelector, Login, WaitFlag {
   readonly yes?: boolean;
@@ -68,10 +71,10 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
     )
     .addOption(copyOption())
     .option('--yes', 'do not ask for confirmation')
-    .action(async (_first: unknown, _second: unknown, flags: RestoreFlags, { args }: Command) => {
+    .action(async (_first: unknown, _second: unknown, flags: RestoreFlags, command: Command) => {
       const access = await connect('change');
       const clusters = (await listClusters(access, access.namespace)).map(({ metadata }) => metadata.name);
-      const { name, ...named } = readOperands(args, flags, clusters, access);
+      const { name, ...named } = readOperands(command.args, flags, clusters, access);
       const options = { ...flags, ...named };
       const cluster = await findAppliedCluster(access, name, { log, signal });
       requireLogin(cluster, options);
@@ -85,17 +88,40 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
           { keyOrId: options.backup, flags: asOfFlags(options) },
           { log, signal, copy: options.copy },
         ));
-      const selected = chooseBackup(cluster, { ...options, backup });
-      if ([backup, options.before, options.asOf, options.copy].every((flag) => flag === undefined))
-        requireNotDiscarded(cluster, selected, await listIfAllowed(access, OpenBaoRestores, []));
+      const view = viewOf(command, access, cluster.metadata.name, options);
+      const isOwnLatest = [backup, options.before, options.asOf, options.copy].every(
+        (flag) => flag === undefined,
+      );
+      // Whoever names a copy may have lost the first store, which would have to be listed.
+      const judged = isOwnLatest ? await withAllCandidates(access, cluster, { log, signal }) : cluster;
+      const selected = chooseBackup(judged, { ...options, backup }, view);
+      if (isOwnLatest)
+        requireNotDiscarded(cluster, selected, await listIfAllowed(access, OpenBaoRestores, []), view);
       log(describeRestore(cluster, selected, new Date()));
       if (options.yes !== true) await confirm(restoreQuestion(cluster), process, signal);
       const created = await createRestore(access, cluster, selected, { ...options, signal });
       log(`\nOpenBaoRestore ${created.metadata.name}: created`);
       const restore =
-        options.wait === true ? await untilRestored(access, created, { ...options, log, signal }) : created;
+        options.wait === true
+          ? await untilRestored(access, created, { ...options, log, signal, view })
+          : created;
       output({ restore: restore.metadata.name, ...restore.status });
     });
+}
+
+/** Each candidate gets the user's own command, with that backup in place of whatever selected one. */
+function viewOf(
+  command: Command,
+  access: Access,
+  cluster: string,
+  { copy, asOf }: BackupSelector,
+): ChoiceView {
+  return {
+    now: new Date(),
+    commandFor: ({ key, id = key, copy: store = copy }: NonNullable<RestoreChoice['candidates']>[number]) =>
+      repeatCommand(command, access, [cluster], { backup: id, before: undefined, copy: store }),
+    listCommand: commandOf(action('listBackups', { cluster, copy, asOf }), access.typed),
+  };
 }
 
 /**
@@ -226,24 +252,26 @@ async function createRestore(
 export function untilRestored(
   access: Pick<Access, 'client' | 'typed'>,
   restore: Stored<OpenBaoRestore>,
-  progress: Progress & WaitFlag,
+  { view, ...progress }: Progress & WaitFlag & { readonly view: ChoiceView },
 ): Promise<Stored<OpenBaoRestore>> {
   const { name } = restore.metadata;
   const cancel = kubectlCommand(access, `delete openbaorestore ${name}`);
   const what = `the restore ${name} continues, and replaces all data as soon as it can. To cancel it: ${cancel}`;
-  return warnIfInterrupted(progress, what, (waiting) => followRestore(access, restore, waiting));
+  return warnIfInterrupted(progress, what, (waiting) => followRestore(access, restore, waiting, view));
 }
 
 async function followRestore(
   { client }: Pick<Access, 'client'>,
   { metadata }: Stored<OpenBaoRestore>,
   { log, signal }: Progress,
+  view: ChoiceView,
 ): Promise<Stored<OpenBaoRestore>> {
   let logged: string | undefined;
   for (;;) {
     const restore = await client.get(OpenBaoRestores, metadata, signal);
     if (restore === undefined)
       throw new Failure('interrupted', `the OpenBaoRestore ${metadata.name} was deleted`);
+    requireNoChoice(restore, view);
     const { phase, message, waitingForUser } = restore.status ?? {};
     // Within a phase, only instructions for the user are worth another line.
     const step = waitingForUser === true ? message : phase;
@@ -256,4 +284,10 @@ async function followRestore(
     }
     await sleep(1_000, signal);
   }
+}
+
+/** The operator's message has commands too, but without the user's flags. The exit code is that of any restore that has failed. */
+function requireNoChoice({ status }: OpenBaoRestore, view: ChoiceView): void {
+  if (status?.refusal === undefined) return;
+  throw refusal(status.refusal.cause, status.refusal, view).with({ code: 'restore-refused' });
 }

@@ -34,8 +34,7 @@ export interface Overview {
   readonly backups: Backups | undefined;
   readonly upgrade: ClusterStatus['upgrade'];
   /** The restore that is running, or has ended within a day. */
-  readonly restore:
-    (Pick<RestoreStatus, 'phase' | 'phaseTime' | 'key' | 'message'> & { readonly name: string }) | undefined;
+  readonly restore: ShownRestore | undefined;
   readonly attention: readonly WordedAdvice[];
   /** Commands for what may be intended, or passes by itself. */
   readonly hints: readonly WordedAdvice[];
@@ -44,6 +43,13 @@ export interface Overview {
   readonly unchecked: readonly Unchecked[];
   /** Why the operator's status may not describe the present. */
   readonly stale: Staleness | undefined;
+}
+
+/** What is shown of a restore. */
+interface ShownRestore extends Pick<RestoreStatus, 'phase' | 'phaseTime' | 'key' | 'message'> {
+  readonly name: string;
+  /** The message without the backups to choose from, if it has those. */
+  readonly cause?: string;
 }
 
 /** The overall state. `not ready yet` needs no action: the cluster is starting, recovering, or was just changed. */
@@ -201,6 +207,6 @@ function backupsOf(spec: NonNullable<ShownSpec['backup']>, status: BackupStatus)
 }
 
 function restoreOf({ metadata: { name }, status = {} }: Stored<OpenBaoRestore>): Overview['restore'] {
-  const { phase, phaseTime, key, message } = status;
-  return { name, phase, phaseTime, key, message };
+  const { phase, phaseTime, key, message, refusal } = status;
+  return { name, phase, phaseTime, key, message, ...(refusal && { cause: refusal.cause }) };
 }

@@ -1,11 +1,13 @@
+import type { ChoiceView } from '../../api/candidates.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { readReport } from '../../api/report.ts';
+import { readReport, type ReportedResult } from '../../api/report.ts';
 import type { UnsealKeySource } from '../../api/unseal-keys.ts';
 import { Failure, FAILURES } from '../../base/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { EXECUTOR, executorIn } from '../../health/job-failure.ts';
 import type { Access } from '../connection/access.ts';
 import { runKubectl } from '../connection/kubectl.ts';
+import { choiceHint } from '../state/candidates.ts';
 import { findRehearsalCronJob } from '../state/cron-jobs.ts';
 import { adHocJob, stampOf, withJob } from './ad-hoc-job.ts';
 import { withCopy, type CopyFlag } from './use-copy.ts';
@@ -25,6 +27,13 @@ const IDLE = [
   "process.once('SIGTERM', () => process.exit()); setInterval(Date, 60_000)",
 ];
 
+/** How a command runs in the pod. */
+export interface ExecOptions extends Progress, CopyFlag {
+  readonly unsealKeys: UnsealKeySource;
+  /** The user's command with a candidate in place of `latest`. */
+  readonly commandFor: ChoiceView['commandFor'];
+}
+
 /**
  * Runs a command of the executor in a pod from the rehearsal template, which can open a backup.
  *
@@ -37,7 +46,7 @@ export async function execInSandboxPod(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   [command, ...args]: readonly [string, ...string[]],
-  { log, signal, copy, unsealKeys }: Progress & CopyFlag & { readonly unsealKeys: UnsealKeySource },
+  { log, signal, copy, unsealKeys, commandFor }: ExecOptions,
 ): Promise<Readonly<Record<string, unknown>>> {
   const cronJob = await findRehearsalCronJob(access, cluster);
   // The name of a Job has at most 63 characters.
@@ -60,10 +69,16 @@ export async function execInSandboxPod(
     const { code, report, errors } = given === undefined ? first : await exec(given.keys.join('\n'));
     if (code === 0 && report !== undefined) return report;
     const image = executorIn(manifest)?.image;
-    throw report?.failure === undefined
-      ? failureWithoutReport(code, errors, image)
-      : failureFrom(report.failure);
+    const view = { now: new Date(), commandFor };
+    throw (report && reportedFailure(report, view)) ?? failureWithoutReport(code, errors, image);
   });
+}
+
+/** The failure in a report. Its candidates get the reader's commands: the executor does not know the user's flags. */
+export function reportedFailure({ failure, verdict }: ReportedResult, view: ChoiceView): Failure | undefined {
+  if (failure === undefined) return undefined;
+  const reported = failureFrom(failure);
+  return verdict?.candidates?.length ? reported.with({ hint: choiceHint(verdict, view) }) : reported;
 }
 
 /** Hints by the exit code of `kubectl exec`, which passes on that of the command. */

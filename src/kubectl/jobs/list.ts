@@ -1,10 +1,12 @@
 import * as z from 'zod';
 import { backupRowSchema, type BackupRow } from '../../api/backup-rows.ts';
+import type { Choice } from '../../api/candidates.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ReportedResult } from '../../api/report.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { byKey } from '../../base/paths.ts';
+import { warning } from '../../base/words.ts';
 import { Job, type CronJob } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { executorIn } from '../../health/job-failure.ts';
@@ -22,8 +24,8 @@ import { failureOf, type Progress } from './wait-for-job.ts';
 /** The listing's deadline. */
 const DEADLINE_SECONDS = 300;
 
-/** The JSON output of `list`. */
-export interface BackupList {
+/** The JSON output of `list`. It has candidates while a restore of `latest` is refused. */
+export interface BackupList extends Choice {
   /** Oldest first. */
   readonly backups: readonly BackupRow[];
   readonly notes: readonly string[];
@@ -72,7 +74,26 @@ export async function listBackups(
   const outcome = await runForReport(access, isAsGiven ? job : withCopy(job, cluster, progress), progress);
   const failure = failureOf(outcome);
   if (failure !== undefined) throw failure;
-  return readList(outcome.report);
+  const { candidates, moreCandidates } = outcome.report?.verdict ?? {};
+  return { ...readList(outcome.report), candidates, moreCandidates };
+}
+
+/** The cluster with all candidates of its verdict, of which the status may have room for only some. Unchanged if a listing fails. */
+export async function withAllCandidates(
+  access: Access,
+  cluster: Stored<OpenBaoCluster>,
+  progress: Progress,
+): Promise<Stored<OpenBaoCluster>> {
+  const { backup } = cluster.status ?? {};
+  if (!backup?.verdict?.moreCandidates) return cluster;
+  const { candidates = [], moreCandidates } =
+    (await listBackups(access, cluster, progress).catch((error: unknown) => {
+      if (!(error instanceof Failure) || progress.signal.aborted) throw error;
+      progress.log(warning(`cannot list all backups to choose from: ${error.message}`));
+    })) ?? {};
+  if (candidates.length === 0) return cluster;
+  const verdict = { ...backup.verdict, candidates, moreCandidates };
+  return { ...cluster, status: { ...cluster.status, backup: { ...backup, verdict } } };
 }
 
 /** The list of the present bucket, with a note if it lacks the latest backup of the status. Retention deletes only older ones. */

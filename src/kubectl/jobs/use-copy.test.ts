@@ -7,7 +7,7 @@ import { describeDoctorResult, doctorResult } from '../commands/doctor.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import { Redactor } from '../redaction/redact.ts';
 import { describeCluster } from '../render/status.ts';
-import { chooseBackup } from '../state/choose-backup.ts';
+import { choose } from '../testing/choices.ts';
 import { changedCluster, stateOf } from '../testing/states.ts';
 import { keyWith, withCopy } from './use-copy.ts';
 
@@ -59,13 +59,13 @@ test('without --copy the first store is read, even if rehearsals use a copy', ()
 
 test('a restore from a copy needs no backup in the first store, but refuses an unknown copy and a suspected loss', () => {
   const emptied = { ...cluster, status: { backup: { count: 0 } } };
-  expect(chooseBackup(emptied, { copy: 'offsite' }).source).toEqual({ copy: 'offsite' });
-  expect(() => chooseBackup(emptied, { copy: 'ofsite' })).toThrow(
+  expect(choose(emptied, { copy: 'offsite' }).source).toEqual({ copy: 'offsite' });
+  expect(() => choose(emptied, { copy: 'ofsite' })).toThrow(
     expect.objectContaining({ hint: 'It has offsite.' }),
   );
   const retentionHeld = { reason: 'EntriesLost', message: 'half is gone', backup: KEY };
   const held = { ...cluster, status: { backup: { retentionHeld } } };
-  expect(() => chooseBackup(held, { copy: 'offsite' })).toThrow('half is gone');
+  expect(() => choose(held, { copy: 'offsite' })).toThrow('half is gone');
 });
 
 test('status and doctor report a failing copy with its fix', () => {

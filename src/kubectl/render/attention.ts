@@ -1,24 +1,34 @@
 import { words, toned, paragraph, type Words } from '../../base/words.ts';
-import type { WordedAdvice } from '../../advice/advice.ts';
+import { describeOffer, type WordedAdvice } from '../../advice/advice.ts';
 import { breakCommand, printable, wrap } from '../../base/layout.ts';
 import type { Unchecked } from '../diagnosis/overview.ts';
 
 /** The section "What needs attention": numbered problems, each with commands to copy. Empty without any. */
-export function describeAttention(attention: readonly WordedAdvice[]): Words[] {
-  const items = attention.flatMap(({ says, commands }, index) => [
+export function describeAttention(attention: readonly WordedAdvice[], now: Date): Words[] {
+  const items = attention.flatMap((advice, index) => [
     '',
-    wrap(printable(says), 3, `${index + 1}.`),
-    ...commands.map((command) => breakCommand(command, '     ')),
+    ...describeAdvice(advice, 3, `${index + 1}.`, now),
   ]);
   return items.length === 0 ? [] : ['', toned('bad', 'What needs attention'), ...items];
 }
 
 /** Hints as rows of the status, whose labels have this width. */
-export function describeHints(hints: readonly WordedAdvice[], indent: number): string[] {
-  return hints.flatMap(({ says, commands }) => [
-    wrap(printable(says), indent, 'Note'),
-    ...commands.map((command) => breakCommand(command, ' '.repeat(indent + 2))),
-  ]);
+export function describeHints(hints: readonly WordedAdvice[], indent: number, now: Date): Words[] {
+  return hints.flatMap((hint) => describeAdvice(hint, indent, 'Note', now));
+}
+
+function describeAdvice(
+  { says, choice, commands }: WordedAdvice,
+  indent: number,
+  label: string,
+  now: Date,
+): Words[] {
+  const others = commands.filter((command) => !choice?.candidates.some((each) => each.command === command));
+  return [
+    wrap(printable(says), indent, label),
+    ...(choice ? ['', describeOffer(choice, now)] : []),
+    ...others.map((command) => breakCommand(command, ' '.repeat(indent + 2))),
+  ];
 }
 
 /** A note on a skipped check, below a table or the findings of `doctor`. */

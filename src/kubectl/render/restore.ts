@@ -7,7 +7,8 @@ import { shownSpecOf } from '../../model/shown-spec.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { wrap } from '../../base/layout.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
-import { warningsAbout, isOfOtherCluster, type SelectedBackup } from '../state/choose-backup.ts';
+import { warningsAbout } from '../state/candidates.ts';
+import { isOfOtherCluster, type SelectedBackup } from '../state/choose-backup.ts';
 import { ageOf } from '../../base/age.ts';
 
 /** Describes what a restore will do, before the user confirms it. */

@@ -25,6 +25,9 @@ const STALE: Readonly<Record<NonNullable<Overview['stale']>, string>> = {
 /** Formats the status of a cluster for a terminal. */
 export function describeCluster(overview: Overview, now: Date): Words {
   const { name, namespace, state, attention, unseen, unchecked, stale } = overview;
+  const { notes = [], lastNotes = [] } = Object.groupBy(overview.hints, ({ comesLast }) =>
+    comesLast ? 'lastNotes' : 'notes',
+  );
   const part = (label: string, lines: readonly string[]): string[] =>
     lines.map((line, index) => wrap(printable(line), LABEL, index === 0 ? label : ''));
   return joinWords(
@@ -43,8 +46,9 @@ export function describeCluster(overview: Overview, now: Date): Words {
       ...part('Restore', restoreIn(overview, now)),
       ...(unseen.length === 0 ? [] : part('Not shown', [`you may not list ${unseen.join(' and ')}`])),
       ...part('Unchecked', unchecked.map(describeUnchecked)),
-      ...describeHints(overview.hints, LABEL),
-      ...describeAttention(attention),
+      ...describeHints(notes, LABEL, now),
+      ...describeAttention(attention, now),
+      ...lastNotes.flatMap((hint) => ['', ...describeHints([hint], LABEL, now)]),
       ...(attention.length === 0 ? [] : ['', DISASTERS]),
     ],
     '\n',
@@ -200,10 +204,10 @@ function upgradeIn({ upgrade }: Overview, now: Date): string[] {
 
 function restoreIn({ restore }: Overview, now: Date): string[] {
   if (restore === undefined) return [];
-  const { phase = 'Pending', phaseTime, key, message } = restore;
+  const { phase = 'Pending', phaseTime, key, message, cause = message } = restore;
   const since = phaseTime === undefined ? '' : ` for ${ageOf(phaseTime, now)}`;
   // A failed restore is not listed under "What needs attention", so its cause is shown here.
-  const lines = [`${restore.name}: ${phase}${since}`, key, phase === 'Failed' ? message : undefined];
+  const lines = [`${restore.name}: ${phase}${since}`, key, phase === 'Failed' ? cause : undefined];
   return lines.filter((line) => line !== undefined);
 }
 

@@ -1,3 +1,5 @@
+import { conditionMessage } from '../../../advice/advice.ts';
+import { adviceOnInitChoice } from '../../../advice/choices.ts';
 import { isInitProgressing } from '../../../api/cluster/init-from.ts';
 import type { ClusterStatus } from '../../../api/cluster/status.ts';
 import { isTrue, type Finding } from '../../../kube/conditions.ts';
@@ -8,7 +10,7 @@ import type { StatusUpdate } from '../status.ts';
 import type { ObservedInit } from './observe.ts';
 import type { InitPlan } from './plan.ts';
 import { initCondition, INITIALIZED, locationOf } from './state.ts';
-import { neededKeys, type Verdict } from './verdict.ts';
+import { loadHint, neededKeys, type Verdict } from './verdict.ts';
 
 /** Reasons whose search is repeated. */
 const REPEATED: ReadonlySet<string | undefined> = new Set(['SourceUnusable', 'NoBackup', 'SourceInUse']);
@@ -24,10 +26,12 @@ export function reportInit(
   podless?: string,
 ): StatusUpdate {
   const isDone = plan.act === 'finish';
-  const { reason, message: what, awaitsChoice } = steady(ctx, plan.verdict);
+  const verdict = steady(ctx, plan.verdict);
+  const { reason, message: what, choice, lacksSealKey } = verdict;
   const problem = seen.members.find((member) => member.problem)?.problem ?? podless;
-  const message =
+  const cause =
     problem === undefined || isDone ? withEmptyNote(ctx, reason, what) : `${what}; first member: ${problem}`;
+  const message = messageOf(ctx, { ...verdict, message: cause });
   const own: Finding = { type: INITIALIZED, status: isDone ? 'True' : 'False', reason, message };
   const isBlocked = !isDone && !isInitProgressing(own);
   const ready = seen.members.filter((member) => member.ready).length;
@@ -37,11 +41,26 @@ export function reportInit(
       members: `${ready}/${ctx.spec.replicas}`,
       replicas: seen.members.length,
       readyReplicas: ready,
-      initFrom: found && { ...found, awaitsChoice },
+      initFrom: found && {
+        ...found,
+        ...(choice && { awaitsChoice: true, cause: what, ...choice, lacksSealKey }),
+      },
     },
     findings: [own, ...standardFindings(seen, message, isBlocked)],
     events: eventsFor(ctx, own, isBlocked),
   };
+}
+
+/** The message of the conditions, which names everything that is missing at once. */
+function messageOf(
+  { names, cluster }: ReadContext,
+  { reason, message, choice, lacksSealKey }: Verdict,
+): string {
+  const cause = choice
+    ? conditionMessage(adviceOnInitChoice({ reason, message }, choice, cluster.metadata), names.namespace)
+    : message;
+  if (lacksSealKey !== true) return cause;
+  return `${cause}${choice ? '\n\n' : '. '}Secret ${names.unsealKey} is missing too. ${loadHint(names)}`;
 }
 
 /** A renamed namespace looks like a first installation. */
@@ -59,9 +78,14 @@ function isEmptyStart({ spec }: ReadContext, reason: string): boolean {
 function steady(ctx: ReadContext, verdict: Verdict): Verdict {
   const before = initCondition(ctx);
   const isSameSpec = before?.observedGeneration === ctx.cluster.metadata.generation;
-  return verdict.reason === 'Searching' && isSameSpec && REPEATED.has(before.reason)
-    ? { ...(before as Verdict), awaitsChoice: ctx.cluster.status?.initFrom?.awaitsChoice }
-    : verdict;
+  if (verdict.reason !== 'Searching' || !isSameSpec || !REPEATED.has(before.reason)) return verdict;
+  const { cause, candidates, moreCandidates, lacksSealKey } = ctx.cluster.status?.initFrom ?? {};
+  const choice = cause !== undefined && {
+    message: cause,
+    choice: { candidates, moreCandidates },
+    lacksSealKey,
+  };
+  return { ...(before as Verdict), ...choice };
 }
 
 function standardFindings({ data }: ObservedInit, message: string, isBlocked: boolean): Finding[] {
@@ -83,6 +107,14 @@ function standardFindings({ data }: ObservedInit, message: string, isBlocked: bo
   ];
 }
 
+const NO_CHOICE = {
+  awaitsChoice: undefined,
+  cause: undefined,
+  candidates: undefined,
+  moreCandidates: undefined,
+  lacksSealKey: undefined,
+};
+
 /** What was found stays while it is being restored, and afterwards. */
 function foundIn(
   ctx: ReadContext,
@@ -91,7 +123,8 @@ function foundIn(
 ): ClusterStatus['initFrom'] {
   const { reason, backup, unchecked } = verdict;
   const before = ctx.cluster.status?.initFrom;
-  if (backup === undefined && ['Restoring', 'RestoreFailed', 'Restored'].includes(reason)) return before;
+  if (backup === undefined && ['Restoring', 'RestoreFailed', 'Restored'].includes(reason))
+    return before && { ...before, ...NO_CHOICE };
   if (first === undefined || reason === 'HadData') return undefined;
   const location = locationOf(ctx, first);
   return {

@@ -74,7 +74,10 @@ export function isChosen(ctx: ReadContext): boolean {
 }
 
 /** Whether a backup began after this cluster was created, which shows that the old one was alive then. */
-export function isAfterCreation({ cluster }: ReadContext, backup: FoundBackup | undefined): boolean {
+export function isAfterCreation(
+  { cluster }: ReadContext,
+  backup: Pick<FoundBackup, 'started'> | undefined,
+): boolean {
   return Date.parse(backup?.started ?? '') > Date.parse(cluster.metadata.creationTimestamp);
 }
 

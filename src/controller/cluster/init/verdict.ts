@@ -1,10 +1,10 @@
 import { command } from '../../../advice/actions.ts';
-import { choiceAnnotation, type INIT_CONDITIONS } from '../../../api/cluster/init-from.ts';
+import { choiceAnnotation, type INIT_CONDITIONS, type InitChoice } from '../../../api/cluster/init-from.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
 import { problemOf } from '../../../health/job-outcome.ts';
 import { versionOf } from '../../../model/image-version.ts';
 import type { SealKeys } from '../../../seal-keys/keys.ts';
-import { describeDoubt, doubtIn, isLostLater } from '../../../health/doubts.ts';
+import { describeDoubt, doubtIn } from '../../../health/doubts.ts';
 import { backupName } from '../../../history/acceptance.ts';
 import { describeMisfit } from '../../../archive/describe-fit.ts';
 import { fitOf } from '../../../archive/fit.ts';
@@ -12,6 +12,7 @@ import { storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { withStorageHint } from '../../../health/conditions.ts';
+import { choiceAmong, confirmation, reportedChoice } from './candidates.ts';
 import {
   confirmsShutdown,
   failureCode,
@@ -32,8 +33,10 @@ export interface Verdict {
   readonly backup?: FoundBackup | undefined;
   /** The own folder, if it may have a later backup than `backup`. */
   readonly unchecked?: string | undefined;
-  /** Whether the wait ends once a user names a backup in the annotation. */
-  readonly awaitsChoice?: boolean | undefined;
+  /** Set if the wait ends once a user names a backup. `message` then has only the cause. */
+  readonly choice?: InitChoice | undefined;
+  /** Whether the seal key will be needed too, and is missing. */
+  readonly lacksSealKey?: boolean | undefined;
 }
 
 /**
@@ -58,11 +61,16 @@ export function verdictOf(
     ? relevant.map((latest) => backupAfterChoice(ctx, backup, latest))
     : [
         ...relevant.map((other) => newerBackupIn(ctx, backup, other, mayFail(ctx, first, other))),
-        reportedDoubt(ctx, backup),
-        ...relevant.map((other) => discardedElsewhere(ctx, first, other)),
+        reportedDoubt(backup),
+        ...relevant.map((other) => discardedElsewhere(first, other)),
       ];
   const doubt = doubts.find((each) => each !== undefined);
-  if (doubt !== undefined) return doubt;
+  if (doubt !== undefined) {
+    // Whichever doubt comes first, the choice is between all backups that the searches have found.
+    const choice =
+      doubt.choice && (doubt.reason === 'SourceInUse' ? doubt.choice : choiceAmong(ctx, first, relevant));
+    return withKeyNote(ctx, { ...doubt, choice }, keys);
+  }
 
   // Can this cluster start with it?
   const obstacle = misfit(ctx, backup, keys) ?? oldClusterRunning(ctx, first, backup);
@@ -72,19 +80,9 @@ export function verdictOf(
   return { reason: 'Restoring', message, ...obstacle, backup, unchecked };
 }
 
-/** A wait whose message ends with the command that chooses `backup`. */
-function offerChoice(
-  { cluster: { metadata }, names }: ReadContext,
-  reason: Verdict['reason'],
-  says: string,
-  backup: string,
-): Verdict {
-  const choice = { cluster: names.cluster, uid: metadata.uid, backup };
-  return {
-    reason,
-    message: `${says}: ${command('chooseFirstBackup', choice, names.namespace)}`,
-    awaitsChoice: true,
-  };
+/** A wait for a person to name a backup. */
+function offerChoice(reason: Verdict['reason'], message: string, choice: InitChoice = {}): Verdict {
+  return { reason, message, choice };
 }
 
 /** A copy that cannot be searched is no cause for doubt while the folder that it is made from has backups. */
@@ -100,34 +98,20 @@ function withoutFailedCopies(ctx: ReadContext, first: Search, others: readonly S
 }
 
 /** The latest backup may have discarded data, or lack some that an earlier one has. */
-function reportedDoubt(ctx: ReadContext, backup: FoundBackup): Verdict | undefined {
+function reportedDoubt(backup: FoundBackup): Verdict | undefined {
   const doubt = doubtIn(backup);
-  if (doubt === undefined) return undefined;
-  const other = [
-    doubt.reason === 'Restored' ? 'the restored one' : 'the second',
-    doubt.alternative ?? 'KEY',
-  ] as const;
-  const [which, key] = isLostLater(doubt, backup.key) ? ['the first', backup.key] : other;
-  const says = `${backup.key} ${describeDoubt(doubt, backup.key)}. Name one of the two. To start with ${which}`;
-  return offerChoice(ctx, 'SourceUnusable', says, key);
+  return doubt && offerChoice('SourceUnusable', `${backup.key} ${describeDoubt(doubt, backup.key)}`);
 }
 
 /** A restore from a copy is recorded only there, and a copy may lack the record of the first store. */
-function discardedElsewhere(ctx: ReadContext, first: Search, other: Search): Verdict | undefined {
+function discardedElsewhere(first: Search, other: Search): Verdict | undefined {
   const [backup, latest] = [foundBy(first), foundBy(other)];
   if (backup === undefined || latest?.discarded === undefined) return undefined;
   const { restored } = latest.discarded;
   const isSame = (key = ''): boolean => backupName(key) === backupName(backup.key);
   if (!isSame(latest.key) || isSame(restored)) return undefined;
-  const says =
-    `${backup.key} may have data that was discarded: ${restored ?? 'another backup'} was restored after it. ` +
-    `To choose that one, first ${howToSelect(other)}. To start with ${backup.key} anyway`;
-  return offerChoice(ctx, 'SourceUnusable', says, backup.key);
-}
-
-/** The change of the spec that makes the store of a further search the source. */
-function howToSelect({ source: { copy } }: Search): string {
-  return copy === undefined ? 'remove spec.initFrom.source' : `set spec.initFrom.source to { copy: ${copy} }`;
+  const says = `${backup.key} may have data that was discarded: ${restored ?? 'another backup'} was restored after it`;
+  return offerChoice('SourceUnusable', says);
 }
 
 /** The IDs of the seal keys that a backup is known to need. */
@@ -144,7 +128,8 @@ export function missingKey({ names }: ReadContext, backup?: FoundBackup): Verdic
   return { reason: 'SealKeyMissing', message, backup };
 }
 
-function loadHint({ namespace }: ReadContext['names']): string {
+/** How to load a saved seal key. */
+export function loadHint({ namespace }: ReadContext['names']): string {
   return `Load the saved seal key: ${command('loadSealKey', { fromFile: true }, namespace)}`;
 }
 
@@ -159,28 +144,23 @@ function newerBackupIn(
   isOptional: boolean,
 ): Verdict | undefined {
   if (isUnused(own)) return undefined;
-  const choice = `To start with ${backup.key} anyway`;
   const latest = foundBy(own);
   if (latest === undefined) {
     const open = unfinishedSearch(ctx, own);
     if (open.reason === 'Searching') return open;
     if (isOptional && !MAY_HAVE_BACKUPS.has(failureCode(own))) return undefined;
-    const says = `cannot rule out later backups in ${locationOf(ctx, own)}: ${open.message}. ${choice}`;
-    return offerChoice(ctx, open.reason, says, backup.key);
+    const says = `cannot rule out later backups in ${locationOf(ctx, own)}: ${open.message}`;
+    return offerChoice(open.reason, says);
   }
   if (Date.parse(latest.started ?? '') <= Date.parse(backup.started ?? '')) return undefined;
   const { copy } = own.source;
   const where = copy === undefined ? "the cluster's own folder" : `copy ${copy}`;
-  const says = `${where} has ${latest.key}, which is newer than ${backup.key}. To start with it, ${howToSelect(own)}. ${choice}`;
-  return offerChoice(ctx, 'SourceUnusable', says, backup.key);
+  return offerChoice('SourceUnusable', `${where} has ${latest.key}, which is newer than ${backup.key}`);
 }
 
 /** The wait while the old cluster has, or may have, made a backup after the one that the user has confirmed. */
-function backupAfterChoice(
-  ctx: ReadContext,
-  { key, started = '' }: FoundBackup,
-  search: Search,
-): Verdict | undefined {
+function backupAfterChoice(ctx: ReadContext, chosen: FoundBackup, search: Search): Verdict | undefined {
+  const { key, started = '' } = chosen;
   const latest = foundBy(search);
   if (latest === undefined) {
     const open = unfinishedSearch(ctx, search);
@@ -188,10 +168,8 @@ function backupAfterChoice(
   }
   if (latest.discarded !== undefined || Date.parse(latest.started ?? '') <= Date.parse(started))
     return undefined;
-  const says =
-    `the old cluster has made ${latest.key} after the chosen ${key}, and may still run. To keep your choice, set it as ` +
-    `spec.initFrom.source.key too. For the later one, once the old cluster is shut down`;
-  return { ...offerChoice(ctx, 'SourceInUse', says, latest.key), backup: latest };
+  const says = `the old cluster has made ${latest.key} after the chosen ${key}, and may still run`;
+  return { ...offerChoice('SourceInUse', says, confirmation(ctx, chosen, latest)), backup: latest };
 }
 
 /** The wait for a search that runs, or has failed. */
@@ -201,11 +179,14 @@ function unfinishedSearch(ctx: ReadContext, search: Search): Verdict {
   if (run?.outcome === undefined)
     return { reason: 'Searching', message: `looking for the backup in ${locationOf(ctx, search)}` };
   const failure = problemOf(run.outcome) ?? { code: 'report-lost', message: 'its report names no backup' };
-  const cause = withoutStop(sentence(withStorageHint(failure, storageHint(ctx.spec))));
+  const choice = reportedChoice(ctx, search);
+  // The hint then ends with the same candidates as text, with commands for a cluster that runs.
+  const shown = choice ? { ...failure, hint: undefined } : withStorageHint(failure, storageHint(ctx.spec));
   const store = search.source.copy === undefined ? '' : `copy ${search.source.copy}: `;
-  return isAboutOneBackup(ctx, search, failure.code)
-    ? offerChoice(ctx, 'SourceUnusable', `${store}${cause}. To start with a particular backup`, 'KEY')
-    : { reason: 'SourceUnusable', message: `${store}${cause}. ${whatSelects(ctx, failure.code)}` };
+  const cause = store + withoutStop(sentence(shown));
+  return choice !== undefined || isAboutOneBackup(ctx, search, failure.code)
+    ? offerChoice('SourceUnusable', cause, choice)
+    : { reason: 'SourceUnusable', message: `${cause}. ${whatSelects(ctx, failure.code)}` };
 }
 
 /** Failures that do not show that a store is lost or empty. */
@@ -236,13 +217,9 @@ function whatSelects(ctx: ReadContext, code: string): string {
 }
 
 /** Names everything that is missing at once. */
-function withKeyNote({ names, spec }: ReadContext, verdict: Verdict, keys: SealKeys): Verdict {
+function withKeyNote({ spec }: ReadContext, verdict: Verdict, keys: SealKeys): Verdict {
   const isNeeded = keys.state === 'missing' && spec.initFrom?.ifNone === 'Fail';
-  if (verdict.reason !== 'SourceUnusable' || !isNeeded) return verdict;
-  return {
-    ...verdict,
-    message: `${verdict.message}. Secret ${names.unsealKey} is missing too. ${loadHint(names)}`,
-  };
+  return verdict.reason === 'SourceUnusable' && isNeeded ? { ...verdict, lacksSealKey: true } : verdict;
 }
 
 /** The source never had a backup. A copy is not used unasked, since it may lack the latest backups. */
@@ -259,10 +236,13 @@ function verdictOnUnusedSource(
   });
   if (usable.length > 0) {
     const message = `${none}, but ${usable.join(', and ')}. Correct spec.initFrom.source: name a copy in its field copy, and leave the rest out for the cluster's own folder`;
-    return { reason: 'SourceUnusable', message };
+    return offerChoice('SourceUnusable', message, choiceAmong(ctx, first, others));
   }
   const open = others.find((search) => !isUnused(search));
-  if (open !== undefined) return unfinishedSearch(ctx, open);
+  if (open !== undefined) {
+    const verdict = unfinishedSearch(ctx, open);
+    return { ...verdict, choice: verdict.choice && choiceAmong(ctx, first, others) };
+  }
   const check = 'Check the bucket, pathPrefix, and the names of namespace and cluster';
   if (ctx.spec.initFrom?.ifNone !== 'Initialize') {
     const message = `${none}. ${check}. For a first installation, set spec.initFrom.ifNone: Initialize`;
@@ -311,12 +291,12 @@ function versionObstacle(
 }
 
 /** The wait while the old cluster may still run. */
-function oldClusterRunning(ctx: ReadContext, { source }: Search, backup: FoundBackup): Verdict | undefined {
-  const { key } = backup;
+function oldClusterRunning(ctx: ReadContext, first: Search, backup: FoundBackup): Verdict | undefined {
+  const [{ key }, { source }] = [backup, first];
   if (!isAfterCreation(ctx, backup) || source.key !== undefined || ctx.spec.network.isolated)
     return undefined;
   const says =
     `${key} was made after this cluster was created, so the old cluster may still run. Two clusters with the same data revoke and ` +
-    `rotate each other's credentials. For a test, set spec.network.isolated. Once the old one is shut down`;
-  return offerChoice(ctx, 'SourceInUse', says, key);
+    `rotate each other's credentials. For a test, set spec.network.isolated. Otherwise shut the old one down first`;
+  return offerChoice('SourceInUse', says, choiceAmong(ctx, first, []));
 }

@@ -1,0 +1,78 @@
+/** The commands that choose one of several backups, for a restore and for `spec.initFrom`. */
+import type { InitChoice } from '../api/cluster/init-from.ts';
+import type { Condition } from '../api/condition.ts';
+import type { OpenBaoRestore, RestoreChoice } from '../api/restore.ts';
+import { action, type Action } from './actions.ts';
+import type { Advice, Offer } from './advice.ts';
+
+/** The cluster that waits for its first data. */
+interface Waiting {
+  readonly name: string;
+  readonly uid: string;
+}
+
+/** The candidates for the first data of a cluster, each with the action that starts the cluster with it. */
+export function initOffer({ candidates = [], moreCandidates }: InitChoice, { name, uid }: Waiting): Offer {
+  const actionFor = ({ key, source, isChosen }: (typeof candidates)[number]): Action => {
+    if (isChosen !== true) return action('chooseFirstBackup', { cluster: name, uid, backup: key, source });
+    // The API server refuses these fields beside a key.
+    const named = { key, before: null, namespace: null, cluster: null };
+    return action('patchSpec', { cluster: name, spec: { initFrom: { source: named } } });
+  };
+  return {
+    candidates: candidates.map((candidate) => ({ ...candidate, action: actionFor(candidate) })),
+    moreCandidates,
+    list: action('listBackups', { cluster: name }),
+  };
+}
+
+/** What a cluster waits for while a person has to name its first backup. Only a backup that is not listed needs a placeholder. */
+export function adviceOnInitChoice(
+  { reason, message: cause }: Pick<Condition, 'reason' | 'message'>,
+  choice: InitChoice,
+  waiting: Waiting,
+): Advice {
+  const { candidates = [], moreCandidates = 0 } = choice;
+  const any = action('chooseFirstBackup', { cluster: waiting.name, uid: waiting.uid, backup: 'KEY' });
+  if (candidates.length === 0) return { says: `${cause}. To start with a particular backup`, actions: [any] };
+  // A doubt about the only known backup leaves open which other is right.
+  const isOpen = moreCandidates > 0 || (candidates.length === 1 && reason !== 'SourceInUse');
+  const others = isOpen ? '. The last command is for any other one, by its name in kubectl openbao list' : '';
+  return {
+    says: `${cause}. Run the command of the backup to start with${others}`,
+    offer: initOffer(choice, waiting),
+    actions: isOpen ? [any] : [],
+  };
+}
+
+/** Fields of an OpenBaoRestore that `kubectl openbao restore` cannot set, with their defaults. */
+const BEYOND_THE_PLUGIN = {
+  force: false,
+  preRestoreSnapshot: true,
+  jwtAuthRole: undefined,
+  image: undefined,
+};
+
+/** The candidates after a refused OpenBaoRestore. Each action repeats it with another backup; there are none if the plugin cannot. */
+export function restoreOffer(
+  { candidates = [], moreCandidates }: RestoreChoice,
+  { spec = {} }: Pick<OpenBaoRestore, 'spec'>,
+): Offer {
+  const { cluster = '', source: { copy, asOf, target } = {}, tokenSecretRef } = spec;
+  const isPlain = Object.entries(BEYOND_THE_PLUGIN).every(
+    ([field, usual]) => ((spec as Readonly<Record<string, unknown>>)[field] ?? usual) === usual,
+  );
+  const isRepeatable = isPlain && target === undefined;
+  const flags = { cluster, asOf, tokenSecret: tokenSecretRef?.name };
+  return {
+    candidates: candidates.map((candidate) => {
+      const { key, copy: store = copy } = candidate;
+      return isRepeatable
+        ? { ...candidate, action: action('restore', { ...flags, backup: key, copy: store }) }
+        : // The heading then has the name that source.key takes.
+          { ...candidate, id: undefined };
+    }),
+    moreCandidates,
+    list: target === undefined ? action('listBackups', { cluster, copy, asOf }) : undefined,
+  };
+}

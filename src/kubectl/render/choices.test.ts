@@ -1,0 +1,63 @@
+import { expect, test } from '@jest/globals';
+import type { ClusterStatus } from '../../api/cluster/status.ts';
+import { fitParagraph } from '../../base/layout.ts';
+import { KUBERNETES, render } from '../../base/words.ts';
+import { keyOfDay, TWO_LOSSES } from '../../health/testing/verdicts.ts';
+import { overviewOf } from '../diagnosis/overview.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+import { changedCluster, stateOf } from '../testing/states.ts';
+import { describeCluster } from './status.ts';
+
+const { now } = stateOf('prod');
+const lastTransitionTime = now.toISOString();
+
+/** The status of the cluster `prod` as a terminal shows it. */
+function shown(status: ClusterStatus, more: Partial<ClusterState> = {}): string {
+  const state = stateOf('prod', { cluster: changedCluster(status), typed: ['--context=east'], ...more });
+  return render(describeCluster(overviewOf(state), now), { ...KUBERNETES, fit: fitParagraph });
+}
+
+const commandsIn = (text: string): string[] =>
+  text.replace(/ \\\n +/g, ' ').match(/(?<=^ +)kubectl .*/gm) ?? [];
+
+test('a cluster that waits for a choice has a whole command for each candidate, and the note on kept disks last', () => {
+  const init = {
+    type: 'Initialized',
+    status: 'False',
+    reason: 'SourceUnusable',
+    message: 'stored',
+    lastTransitionTime,
+  } as const;
+  const initFrom = {
+    awaitsChoice: true,
+    cause: 'it lacks data',
+    candidates: TWO_LOSSES.candidates,
+    lacksSealKey: true,
+  };
+  const text = shown({ conditions: [init], initFrom }, { pods: [] });
+  expect(commandsIn(text)).toEqual([
+    ...[18, 17, 14].map((day) =>
+      expect.stringMatching(`^kubectl annotate .*=${keyOfDay(day)} --context=east$`),
+    ),
+    'kubectl openbao seal-key load FILE --for=prod --context=east',
+    expect.stringContaining('"initFrom":null'),
+  ]);
+  expect(text).toMatch(/made 2026-12-14 03:00:00 UTC, 6 d ago\n[^]*Loses +four days of writes\n +kubectl/);
+  expect(text).not.toMatch(/KEY|stored$/m);
+});
+
+test('a refused restore shows its cause once, and its candidates with commands', () => {
+  const restore = {
+    metadata: { name: 'undo', creationTimestamp: lastTransitionTime },
+    spec: { cluster: 'prod' },
+    status: {
+      phase: 'Failed',
+      message: 'kubectl as prose',
+      refusal: { cause: 'it lacks data', candidates: TWO_LOSSES.candidates },
+    },
+  };
+  const text = shown({}, { restores: [restore as never] });
+  expect(text).toMatch(/^prod .*: healthy\n[^]*it lacks data/);
+  expect(text).not.toContain('as prose');
+  expect(commandsIn(text)).toContain(`kubectl openbao restore prod --backup=${keyOfDay(17)} --context=east`);
+});
