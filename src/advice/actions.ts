@@ -91,6 +91,7 @@ function commandsWith(flags: readonly string[]) {
     showOperatorLog: ({ namespace }: { namespace?: string }) =>
       kubectl`openbao logs --from=operator ${{ 'operator-namespace': namespace }}`,
     showBackupLog: ({ cluster }: OfCluster) => kubectl`openbao logs --from=backups ${cluster}`,
+    status: ({ cluster }: OfCluster) => kubectl`openbao status ${cluster}`,
     doctor: ({ cluster }: OfCluster) => kubectl`openbao doctor ${cluster}`,
     waitUntilReady: ({ cluster }: OfCluster) =>
       kubectl`wait --for=condition=Ready openbaocluster/${cluster} --timeout=15m`,
@@ -147,6 +148,12 @@ function commandsWith(flags: readonly string[]) {
       kubectl`openbao restore ${cluster} ${{ backup, before, 'as-of': asOf, copy, 'token-secret': tokenSecret }}`,
     recoverFolder: ({ cluster, backup, before }: OfCluster & Pick<BackupChoice, 'backup' | 'before'>) =>
       kubectl`openbao recover PATH/ ${cluster} --recursive ${{ backup, before }}`,
+    compare: ({
+      cluster,
+      backups,
+      copy,
+    }: OfCluster & { backups: readonly string[] } & Pick<BackupChoice, 'copy'>) =>
+      kubectl`openbao compare ${backups} ${cluster} ${{ copy }}`,
     acceptBackup: ({ cluster, backup }: OfCluster & { backup: string }) =>
       kubectl`annotate --overwrite openbaocluster ${cluster} ${`${ACCEPTED}=${backup}`}`,
     /** With `source`, which replaces `spec.initFrom.source`, for a backup in another store. */

@@ -1,4 +1,5 @@
 import { describeChoice, type Candidate } from '../api/candidates.ts';
+import { describeLostData, type LossList } from '../api/losses.ts';
 import { withoutStop } from '../base/failure.ts';
 import type { Words } from '../base/words.ts';
 import { commandOf, type Action } from './actions.ts';
@@ -18,6 +19,8 @@ export interface Advice {
   readonly says: string;
   /** Comes before the actions. */
   readonly offer?: Offer;
+  /** All that the last action gives up, which accepts a backup. */
+  readonly givenUp?: LossList | undefined;
   /** The fix, or a way to see more. */
   readonly actions: readonly Action[];
   /** Opens the shell of an administrator of OpenBao, if the actions need one. */
@@ -39,7 +42,7 @@ export interface WordedOffer {
 }
 
 /** {@link Advice} as the plugin prints it. The fields are in its JSON output. */
-export interface WordedAdvice extends Pick<Advice, 'says' | 'comesLast'> {
+export interface WordedAdvice extends Pick<Advice, 'says' | 'givenUp' | 'comesLast'> {
   /** Those of `choice` come first. Only one of these is to be run. */
   readonly commands: readonly string[];
   readonly choice?: WordedOffer;
@@ -92,14 +95,24 @@ export function wordAdvice(
   return { ...worded, says: `${withoutStop(rest.says)}. ${where}` };
 }
 
+/** The heading of {@link lossItems} in an offer to accept. */
+export const GIVES_UP = 'The acceptance gives up:';
+
+/** One item for each loss, and one for those that did not fit. */
+export function lossItems({ losses = [], moreLosses = 0 }: LossList): string[] {
+  const more = `${moreLosses}${losses.length > 0 ? ' more' : ' losses'}, which kubectl openbao list shows`;
+  return [...losses.map(describeLostData), ...(moreLosses > 0 ? [more] : [])];
+}
+
 /** Words advice as the message of a condition, which ends with each command on a line of its own. */
-export function conditionMessage({ says, offer, actions }: Advice, namespace: string): string {
+export function conditionMessage({ says, offer, givenUp, actions }: Advice, namespace: string): string {
   const flags = [`--namespace=${namespace}`];
   const lines = [
     ...(offer ? [String(describeOffer(wordOffer(offer, flags)))] : []),
+    ...(givenUp ? [GIVES_UP, ...lossItems(givenUp).map((item) => `- ${item}`)] : []),
     ...actions.map((each) => commandOf(each, flags)),
   ];
-  return lines.length === 0 ? says : [`${oneLine(says)}:`, ...lines].join('\n');
+  return lines.length === 0 ? says : [`${oneLine(says)}${givenUp ? '.' : ':'}`, ...lines].join('\n');
 }
 
 /** A description may quote a server, whose lines must not look like commands. */

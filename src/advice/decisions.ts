@@ -4,6 +4,7 @@ import { hasSeveralPredecessors, successorBackup, type BackupStatus } from '../h
 import { BACKUPS_INTACT, isRecentLoss, type Loss } from '../health/intact.ts';
 import type { Finding } from '../kube/conditions.ts';
 import type { ClusterNames } from '../model/names.ts';
+import { acceptanceOffer } from './acceptance.ts';
 import { action } from './actions.ts';
 import { conditionMessage, type Advice } from './advice.ts';
 
@@ -16,11 +17,12 @@ type Known = readonly Pick<Condition, 'type'>[];
  * @param accepted name of the accepted backup
  */
 export function retentionFinding(
-  { retentionHeld, lastSuccess }: BackupStatus,
+  status: BackupStatus,
   { namespace, cluster }: Names,
   accepted: string | undefined,
 ): Finding[] {
   const type = 'RetentionHeld';
+  const { retentionHeld, lastSuccess } = status;
   if (retentionHeld === undefined || retentionHeld.backup === accepted) {
     const message =
       retentionHeld === undefined
@@ -33,14 +35,13 @@ export function retentionFinding(
     lastGood === undefined
       ? 'No old backup is deleted until you accept this one'
       : `${lastGood} has the data from before, and is kept until you accept this one`;
+  const offer = acceptanceOffer(status, { cluster, backup });
+  const run = offer.givenUp ? 'run the last command' : 'run';
   const says =
     reason === 'SnapshotsMissing'
-      ? `${cause}. If those backups are no longer needed, run`
-      : `${cause}. ${kept}. If its data is right, run`;
-  const message = conditionMessage(
-    { says, actions: [action('acceptBackup', { cluster, backup })] },
-    namespace,
-  );
+      ? `${cause}. If those backups are no longer needed, ${run}`
+      : `${cause}. ${kept}. If its data is right, ${run}`;
+  const message = conditionMessage({ says, ...offer }, namespace);
   return [{ type, status: 'True', reason: reason as Finding['reason'], message }];
 }
 
@@ -69,13 +70,15 @@ export function predecessorChoice(status: BackupStatus, cluster: string): Advice
     : `the bucket has ${predecessor.count} backup(s) of an earlier cluster with this name and other data, the latest from ` +
       `${predecessor.time}. If this cluster should have that data, restore it, which needs the seal key of that cluster`;
   const backup = successorBackup(status);
+  const says = `${restore}. To keep the present data instead, run only the last command`;
+  const restoreIt = action('restore', { cluster, backup: areSeveral ? undefined : predecessor.backup });
+  // Keeping the present data accepts a backup of it, so there has to be one.
+  if (backup === undefined) return { says, actions: [restoreIt, action('backUp', { cluster })] };
+  const what = `all data of the earlier cluster${areSeveral ? 's' : ''}: retention may then delete ${predecessor.count} backup(s) of it`;
   return {
-    says: `${restore}. To keep the present data instead, run only the last command`,
-    actions: [
-      action('restore', { cluster, backup: areSeveral ? undefined : predecessor.backup }),
-      // Keeping the present data accepts a backup of it, so there has to be one.
-      backup === undefined ? action('backUp', { cluster }) : action('acceptBackup', { cluster, backup }),
-    ],
+    says,
+    givenUp: { losses: [{ what }] },
+    ...acceptanceOffer(status, { cluster, backup }, [restoreIt]),
   };
 }
 

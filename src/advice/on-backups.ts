@@ -1,10 +1,16 @@
 import { DEFAULT_AUDIENCE } from '../api/audience.ts';
+import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { Condition } from '../api/condition.ts';
+import { backupsWithLostData } from '../api/losses.ts';
 import { withoutStop, type FailureCode } from '../base/failure.ts';
 import { shellWord } from '../base/shell.ts';
 import { BACKUP_COPIED, copyJobName, isFailing, type CopyStatus } from '../health/copies.ts';
+import type { BackupStatus } from '../health/history.ts';
 import { BACKUPS_INTACT } from '../health/intact.ts';
 import { LIST_BACKUPS } from '../health/losses.ts';
+import { isTrue } from '../kube/conditions.ts';
+import type { Stored } from '../kube/object.ts';
+import { acceptanceOffer } from './acceptance.ts';
 import { action, type Action } from './actions.ts';
 import type { Advice } from './advice.ts';
 import { actionsToFixLogin, LOGIN_REASONS } from './backup-login.ts';
@@ -81,30 +87,52 @@ export function adviceOnPredecessor(subject: Subject): Advice[] {
   const choice = predecessorChoice(subject.status.backup ?? {}, subject.names.cluster);
   if (choice === undefined || conditionOf(subject, 'PredecessorBackups', 'True') === undefined) return [];
   const lacking = lackingSealKeys(subject);
-  if (lacking === undefined) return [{ ...choice, says: `${choice.says}:` }];
+  if (lacking === undefined) return [{ ...choice, says: `${choice.says}${choice.givenUp ? '.' : ':'}` }];
   const says = `${choice.says}. Backups need the seal key ${lacking}, which this cluster does not have: load its file before a restore.`;
-  return [{ says, actions: [loadKeyFile(subject), ...choice.actions] }];
+  return [{ ...choice, says, actions: [loadKeyFile(subject), ...choice.actions] }];
 }
 
-/** Advice on held retention. The actions that recover the data come before the one that accepts its loss. */
+/** Advice on held retention. */
 export function adviceOnRetention(subject: Subject): Advice[] {
   const held = conditionOf(subject, 'RetentionHeld', 'True');
   if (held === undefined) return [];
-  const { retentionHeld } = subject.status.backup ?? {};
-  if (retentionHeld === undefined) return [{ says: held.message, actions: [] }];
-  const { message, backup, lastGood } = retentionHeld;
-  const { cluster } = subject.names;
-  const accept = action('acceptBackup', { cluster, backup });
-  if (held.reason === 'SnapshotsMissing') {
+  const status = subject.status.backup ?? {};
+  return status.retentionHeld
+    ? adviceOnHold(status, subject.names.cluster)
+    : [{ says: held.message, actions: [] }];
+}
+
+/** Advice on `retentionHeld`, if there is one. The actions that recover the data come before the one that accepts its loss. */
+export function adviceOnHold(status: BackupStatus, cluster: string): Advice[] {
+  if (status.retentionHeld === undefined) return [];
+  const { reason, message, backup, lastGood } = status.retentionHeld;
+  if (reason === 'SnapshotsMissing') {
     const fix =
-      'Find out what deletes them, such as a lifecycle rule. Run the command if they are no longer needed.';
-    return [{ says: `Backups are missing: ${message}. ${fix}`, actions: [accept] }];
+      'Find out what deletes them, such as a lifecycle rule. Run the last command if they are no longer needed.';
+    return [
+      { says: `Backups are missing: ${message}. ${fix}`, ...acceptanceOffer(status, { cluster, backup }) },
+    ];
   }
+  const withData = backupsWithLostData(status.retentionHeld);
   const source = lastGood === undefined ? { cluster, before: 'TIME' } : { cluster, backup: lastGood };
+  // No one backup is right for several losses. Without a name, restore lists all with what each loses.
+  const [from, repairs] =
+    withData.length > 1
+      ? [
+          'the backup that has it',
+          [
+            ...withData.map((id) => action('recoverFolder', { cluster, backup: id })),
+            action('restore', { cluster }),
+          ],
+        ]
+      : [
+          lastGood ?? 'a backup before the loss',
+          [action('recoverFolder', source), action('restore', source)],
+        ];
   const says =
     `Retention is held: ${message}. If data was lost, recover a folder or an engine, or restore everything, from ` +
-    `${lastGood ?? 'a backup before the loss'}. Run the last command only if the present data is right: it lets retention delete the old data.`;
-  return [{ says, actions: [action('recoverFolder', source), action('restore', source), accept] }];
+    `${from}. Run the last command only if the present data is right: it lets retention delete the old data.`;
+  return [{ says, ...acceptanceOffer(status, { cluster, backup }, repairs) }];
 }
 
 /** Advice for the time between a listing that `doctor` has requested and its result in the status. */
@@ -155,18 +183,20 @@ export function adviceOnRehearsals(subject: Subject): Advice[] {
 export function adviceOnCopies(subject: Subject): Advice[] {
   const copied = conditionOf(subject, BACKUP_COPIED);
   if (copied?.reason === 'Refused') return adviceOnCondition(copied, subject);
-  return (subject.status.backup?.copies ?? [])
+  const [status, { cluster }] = [subject.status.backup ?? {}, subject.names];
+  return (status.copies ?? [])
     .filter(({ reason }) => isFailing(reason))
-    .map((copy) => ({
-      says: `The copy ${copy.name} needs attention: ${copy.message}`,
-      actions: actionsForCopy(copy, subject.names.cluster),
-    }));
+    .map((copy) => {
+      const says = `The copy ${copy.name} needs attention: ${copy.message}`;
+      const { backup } = (copy.reason === 'CopyRetentionHeld' && copy.retentionHeld) || {};
+      return backup === undefined
+        ? { says, actions: actionsForCopy(copy, cluster) }
+        : { says, ...acceptanceOffer(status, { cluster, backup }) };
+    });
 }
 
-function actionsForCopy({ name, reason, retentionHeld }: CopyStatus, cluster: string): Action[] {
+function actionsForCopy({ name, reason }: CopyStatus, cluster: string): Action[] {
   const job = copyJobName(cluster, name);
-  if (reason === 'CopyRetentionHeld' && retentionHeld)
-    return [action('acceptBackup', { cluster, backup: retentionHeld.backup })];
   if (reason === 'PodStuck' || reason === 'CopyBehind')
     return [action('describe', { kind: 'job', name: job })];
   // Deleting the Job starts the next run.
@@ -174,4 +204,30 @@ function actionsForCopy({ name, reason, retentionHeld }: CopyStatus, cluster: st
   if (reason === 'CopyFailed') return [log, runAgain];
   if (reason === 'BackupSkipped') return [log, action('backUp', { cluster }), runAgain];
   return [action('edit', { kind: 'openbaocluster', name: cluster })];
+}
+
+/**
+ * What is left to do after a whole engine was recovered. One that was enabled again has a new UUID, so backups still miss the old one.
+ * @param isNew whether this recovery has enabled the engine
+ */
+export function adviceAfterRecovery(
+  cluster: Pick<Stored<OpenBaoCluster>, 'metadata' | 'status' | 'spec'>,
+  isNew: boolean,
+): Advice[] {
+  const { name } = cluster.metadata;
+  const status = cluster.status?.backup ?? {};
+  const { reason, backup } = status.retentionHeld ?? {};
+  const isHeld = reason !== 'SnapshotsMissing' && isTrue(cluster.status?.conditions, 'RetentionHeld');
+  if (backup !== undefined && isHeld) {
+    const says =
+      'Retention is still held, and an engine that was enabled again does not end that: it has a new UUID. ' +
+      'Once you have recovered all that you need, run the last command.';
+    return [{ says, ...acceptanceOffer(status, { cluster: name, backup }) }];
+  }
+  const says =
+    'The engine has a new UUID, so the next backup will report the old one as gone, unless you have accepted that already. ' +
+    'Back up now. Then status shows what else is missing, and the command that accepts it:';
+  return isNew
+    ? [{ says, actions: [action('backUp', { cluster: name }), action('status', { cluster: name })] }]
+    : [];
 }

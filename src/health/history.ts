@@ -43,8 +43,10 @@ export function uncountedOutcomes(before: BackupStatus, outcomes: readonly Outco
 export const ACCEPTED = 'openbao.org/accepted-backup';
 
 /** Why a run has not applied `retention`. */
-function retentionHeldIn({ held }: ReportedResult): BackupStatus['retentionHeld'] {
-  return held && { reason: held.reason, message: held.message, backup: held.key, lastGood: held.lastGood };
+export function retentionHeldIn({ held }: ReportedResult): BackupStatus['retentionHeld'] {
+  if (held === undefined) return undefined;
+  const { reason, message, key, lastGood, losses, moreLosses } = held;
+  return { reason, message, backup: key, lastGood, losses, moreLosses };
 }
 
 /** What a backup run has found that needs a decision. It replaces what was known. */

@@ -51,7 +51,7 @@ const WINDOW = 600_000;
 /** Milliseconds between two writes of a count. */
 const PAUSE = 30_000;
 /** Maximum bytes of a note. The API server allows 1,024, and a split character can grow by a few bytes. */
-const MAX_NOTE_BYTES = 1_020;
+export const MAX_NOTE_BYTES = 1_020;
 /** Different events of one object within {@link WINDOW}; more are dropped. */
 const MAX_EVENTS_PER_OBJECT = 25;
 

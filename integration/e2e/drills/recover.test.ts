@@ -92,6 +92,9 @@ test(
       'planted',
     );
     expect(status.output).toMatch(/openbao recover PATH.* --recursive/);
+    // The new engine has another UUID, so both say what is left to accept.
+    for (const text of [status.output, output])
+      expect(text).toMatch(/gives up:\n +- [^]*openbao compare [^]*accepted-backup=/);
   },
   TIMEOUT,
 );

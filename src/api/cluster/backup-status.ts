@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { choiceSchema } from '../candidates.ts';
+import { lossListSchema } from '../losses.ts';
 
 /** A number of things in a status. */
 export const count = z.int().min(0);
@@ -123,6 +124,7 @@ const copy = z.object({
     .object({
       message: z.string().describe('What differs from the backup before it.'),
       backup: z.string().describe('Object key of the latest backup, to be accepted or investigated.'),
+      ...lossListSchema.shape,
     })
     .optional()
     .describe('Why old backups are not deleted from the copy at present.'),
@@ -223,6 +225,7 @@ export const backupStatusSchema = z.object({
       message: z.string().describe('What differs from the backup before it.'),
       backup: z.string().describe('Object key of the latest backup, to be accepted or investigated.'),
       lastGood: z.string().optional().describe('Object key of the last backup that has the lost data.'),
+      ...lossListSchema.shape,
     })
     .optional()
     .describe('Why old backups are not deleted at present.'),

@@ -26,3 +26,15 @@ export const TWO_LOSSES = {
     candidate(14, 'the last backup with the KV engine', 'four days of writes'),
   ],
 };
+
+/** `status.backup.retentionHeld` for {@link TWO_LOSSES}. */
+export const HELD_FOR_TWO = {
+  reason: 'EntriesLost',
+  message: 'two secrets engines are gone',
+  backup: keyOfDay(18),
+  lastGood: keyOfDay(14),
+  losses: [
+    { what: 'a KV engine with 10 secrets', engine: 'eb33d05a', backup: shortId(keyOfDay(14)) },
+    { what: 'a transit engine with 1 key', engine: '0badc0de', backup: shortId(keyOfDay(17)) },
+  ],
+};

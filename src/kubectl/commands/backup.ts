@@ -4,7 +4,7 @@ import type { HelpText } from '../../base/help.ts';
 import { formatBytes, formatDuration } from '../../base/units.ts';
 import { Job } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { hasBackup } from '../../health/history.ts';
+import { hasBackup, retentionHeldIn } from '../../health/history.ts';
 import { jobFromCronJob } from '../../model/job-from-cron-job.ts';
 import { warning } from '../../base/words.ts';
 import { shortId } from '../../archive/short-id.ts';
@@ -12,6 +12,10 @@ import { action, commandOf } from '../../advice/actions.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
 import { warnIfInterrupted, failureOf, untilEnded, type Progress } from '../jobs/wait-for-job.ts';
+import type { Advice } from '../../advice/advice.ts';
+import type { Outcome } from '../../health/job-outcome.ts';
+import { adviceOnHold } from '../../advice/on-backups.ts';
+import { logAttention } from '../render/attention.ts';
 import { findAppliedCronJob } from '../state/cron-jobs.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
 import { clusterCommand, type Context } from './context.ts';
@@ -78,7 +82,13 @@ async function backUpNow(
     const took = formatDuration(Date.parse(backup.finished) - Date.parse(backup.started));
     log(`${backup.key}: verified, ${formatBytes(backup.bytes)} in ${took}, ID ${shortId(backup.key)}`);
   }
+  logAttention(adviceAfter(outcome, cluster), access, log);
   const failure = failureOf(outcome);
   if (failure !== undefined) throw failure;
   return { job: jobName, ...(hasBackup(outcome) && backup && { key: backup.key }) };
+}
+
+/** A run that holds retention succeeds, but calls the failure URL. The status does not have its report yet. */
+function adviceAfter({ report = {} }: Outcome, { metadata, status }: Stored<OpenBaoCluster>): Advice[] {
+  return adviceOnHold({ ...status?.backup, retentionHeld: retentionHeldIn(report) }, metadata.name);
 }

@@ -10,13 +10,14 @@ import { describeCompared } from '../../recovery/describe-compared.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
 import type { Access } from '../connection/access.ts';
 import { execInSandboxPod, type ExecOptions } from '../jobs/exec-executor.ts';
+import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
 import { withLiveServer } from '../live/session.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
 import { asOfFlags, asOfOption, unsealKeysOption, type AsOfFlag, type UnsealKeysFlag } from './flags.ts';
 import { clusterArgument, newCommand, type Context } from './context.ts';
 import { repeatCommand } from './repeat.ts';
 
-type CompareFlags = AsOfFlag & UnsealKeysFlag;
+type CompareFlags = AsOfFlag & CopyFlag & UnsealKeysFlag;
 
 /** A token that may read snapshots can read all data, and so may see all names. */
 const SNAPSHOT = 'sys/storage/raft/snapshot';
@@ -35,17 +36,24 @@ export function compareCommand(context: Context): Command {
     .argument('<OTHER>', 'ID or name of the other backup')
     .addArgument(clusterArgument())
     .addOption(asOfOption())
+    .addOption(copyOption())
     .addOption(unsealKeysOption())
     .action(async function (one: string, other: string, name: string | undefined, options: CompareFlags) {
-      const args = [...asOfFlags(options), '--', one, other];
+      const flags = asOfFlags(options);
       const unsealKeys = unsealKeySource(options.unsealKeysFile, context.process, context.signal);
       const access = await context.connect('change');
       const cluster = await findAppliedCluster(access, name, context);
+      const args = [...flags, '--', ...[one, other].map((backup) => keyWith(cluster, options, backup))];
       const commandFor = ({ key, id = key }: Candidate): string => {
         const backups = [one, other].map((backup) => (backup === 'latest' ? id : backup));
         return repeatCommand(this, access, [...backups, cluster.metadata.name]);
       };
-      const compared = await compare(access, cluster, args, { ...context, unsealKeys, commandFor });
+      const compared = await compare(access, cluster, args, {
+        ...context,
+        copy: options.copy,
+        unsealKeys,
+        commandFor,
+      });
       context.output(compared, () => describeCompared(compared));
     });
 }

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { adviceAfterRecovery } from '../../advice/on-backups.ts';
 import type { Candidate } from '../../api/candidates.ts';
 import type { Found } from '../../api/recovered-folder.ts';
 import type { Miss, RecoveredSecret, RecoveredVersion } from '../../api/recovered.ts';
@@ -26,6 +27,7 @@ import { execInSandboxPod } from '../jobs/exec-executor.ts';
 import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
 import { failureFrom, type Progress } from '../jobs/wait-for-job.ts';
 import { withLiveServer } from '../live/session.ts';
+import { logAttention } from '../render/attention.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
 import { asOfFlags, asOfOption, unsealKeysOption, type AsOfFlag, type UnsealKeysFlag } from './flags.ts';
 import { clusterArgument, newCommand, type Context } from './context.ts';
@@ -61,6 +63,8 @@ export interface BackupSource {
   readonly lastGood?: string | undefined;
   /** Called if the search ends without the secret. */
   readonly onMiss?: () => void;
+  /** Called once a whole engine is back in the live server, with whether it had to be enabled. */
+  readonly onEngineRecovered?: (isNew: boolean) => void;
 }
 
 const HELP: HelpText = {
@@ -116,6 +120,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
           }),
         lastGood: inCopy(cluster.status?.backup?.retentionHeld?.lastGood),
         onMiss: () => notSearched(cluster.status?.backup?.earlierTargets).forEach((line) => log(line)),
+        onEngineRecovered: (isNew) => logAttention(adviceAfterRecovery(cluster, isNew), access, log),
       };
       const findLogin = () => administratorLogin(access, cluster, { log, signal });
       const given = { ...options, backup: inCopy(options.backup), path };
@@ -179,8 +184,13 @@ export async function recoverFolderInto(
   const { path, permissions, result } = await search(live, source, { ...options, recursive: true });
   const searchIn = async (backup: string): Promise<Found> =>
     (await search(live, source, { ...options, recursive: true, backup, before: undefined })).result;
-  if ('folder' in result)
-    return recoverFolder({ live, permissions, searchIn }, result.folder, options, terminal);
+  if ('folder' in result) {
+    const outcome = await recoverFolder({ live, permissions, searchIn }, result.folder, options, terminal);
+    const { engineAction } = outcome.report;
+    if (outcome.failure === undefined && engineAction !== undefined && result.folder.name === '')
+      source.onEngineRecovered?.(engineAction === 'enable');
+    return outcome;
+  }
   if (!('miss' in result))
     throw new Failure('internal', 'the backup executor sent a secret instead of a folder');
   const miss = await withLivePaths(live, result.miss);

@@ -1,6 +1,14 @@
-import { words, toned, paragraph, type Words } from '../../base/words.ts';
-import { describeOffer, type WordedAdvice } from '../../advice/advice.ts';
+import { joinWords, words, toned, paragraph, type Words } from '../../base/words.ts';
+import {
+  describeOffer,
+  GIVES_UP,
+  lossItems,
+  wordAdvice,
+  type Advice,
+  type WordedAdvice,
+} from '../../advice/advice.ts';
 import { breakCommand, printable, wrap } from '../../base/layout.ts';
+import type { Access } from '../connection/access.ts';
 import type { Unchecked } from '../diagnosis/overview.ts';
 
 /** The section "What needs attention": numbered problems, each with commands to copy. Empty without any. */
@@ -12,13 +20,23 @@ export function describeAttention(attention: readonly WordedAdvice[], now: Date)
   return items.length === 0 ? [] : ['', toned('bad', 'What needs attention'), ...items];
 }
 
+/** {@link describeAttention} for the log of a command that has done its work. */
+export function logAttention(
+  advice: readonly Advice[],
+  { typed }: Pick<Access, 'typed'>,
+  log: (line: Words) => void,
+): void {
+  const worded = advice.map((each) => wordAdvice(each, typed));
+  if (worded.length > 0) log(joinWords(describeAttention(worded, new Date()), '\n'));
+}
+
 /** Hints as rows of the status, whose labels have this width. */
 export function describeHints(hints: readonly WordedAdvice[], indent: number, now: Date): Words[] {
   return hints.flatMap((hint) => describeAdvice(hint, indent, 'Note', now));
 }
 
 function describeAdvice(
-  { says, choice, commands }: WordedAdvice,
+  { says, choice, givenUp, commands }: WordedAdvice,
   indent: number,
   label: string,
   now: Date,
@@ -27,6 +45,12 @@ function describeAdvice(
   return [
     wrap(printable(says), indent, label),
     ...(choice ? ['', describeOffer(choice, now)] : []),
+    ...(givenUp
+      ? [
+          wrap(GIVES_UP, indent),
+          ...lossItems(givenUp).map((item) => wrap(item, indent + 2, '-'.padStart(indent + 1))),
+        ]
+      : []),
     ...others.map((command) => breakCommand(command, ' '.repeat(indent + 2))),
   ];
 }

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import { fitParagraph } from '../../base/layout.ts';
 import { KUBERNETES, render } from '../../base/words.ts';
-import { keyOfDay, TWO_LOSSES } from '../../health/testing/verdicts.ts';
+import { HELD_FOR_TWO, keyOfDay, TWO_LOSSES } from '../../health/testing/verdicts.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { changedCluster, stateOf } from '../testing/states.ts';
@@ -60,4 +60,19 @@ test('a refused restore shows its cause once, and its candidates with commands',
   expect(text).toMatch(/^prod .*: healthy\n[^]*it lacks data/);
   expect(text).not.toContain('as prose');
   expect(commandsIn(text)).toContain(`kubectl openbao restore prod --backup=${keyOfDay(17)} --context=east`);
+});
+
+test('a hold shows each loss on a line of its own, and the acceptance as the last command', () => {
+  const held = {
+    type: 'RetentionHeld',
+    status: 'True',
+    reason: 'EntriesLost',
+    message: '',
+    lastTransitionTime,
+  } as const;
+  const text = shown({ conditions: [held], backup: { retentionHeld: HELD_FOR_TWO } });
+  expect(text).toMatch(
+    /^ {3}The acceptance gives up:\n {3}- a KV engine.*\n {3}- a transit engine.*\n {5}kubectl openbao compare/m,
+  );
+  expect(commandsIn(text).at(-1)).toContain('accepted-backup');
 });

@@ -195,3 +195,16 @@ test('a copy is behind if the first store has lost a backup before it was copied
   await end(copied(`far/${keyOf('03')}`));
   expect(condition()).toMatchObject({ status: 'True' });
 });
+
+test('the hold of a copy lists its losses, with the commands that compare in that copy and accept', async () => {
+  const bao = await withCopies();
+  await bao.backUp('one');
+  const losses = [{ what: 'a transit engine', engine: '0badc0de', backup: 'kqzmtbxw' }];
+  await bao.end({ ...copied('one'), held: { reason: 'EntriesLost', message: 'gone', key: 'one', losses } });
+  expect(bao.copy()?.retentionHeld?.losses).toEqual(losses);
+  expect(bao.condition()?.message.split('\n').slice(2)).toEqual([
+    expect.stringMatching(/^- a transit engine.*kqzmtbxw/),
+    'kubectl openbao compare kqzmtbxw one bao --copy=offsite --namespace=team',
+    'kubectl annotate --overwrite openbaocluster bao openbao.org/accepted-backup=one --namespace=team',
+  ]);
+});

@@ -116,7 +116,12 @@ function contentsIn({ copy, held }: ReportedResult): Partial<CopyHistory> {
     count,
     bytes,
     skipped: skipped?.slice(),
-    retentionHeld: held && { message: held.message, backup: held.key },
+    retentionHeld: held && {
+      message: held.message,
+      backup: held.key,
+      losses: held.losses,
+      moreLosses: held.moreLosses,
+    },
   };
 }
 

@@ -1,3 +1,5 @@
+import { acceptanceOffer } from '../../../advice/acceptance.ts';
+import { conditionMessage, type Advice } from '../../../advice/advice.ts';
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { CopySpec } from '../../../api/cluster/copies.ts';
 import type { Reason } from '../../../api/reasons.ts';
@@ -5,6 +7,7 @@ import { isSameLocation } from '../../../api/target-location.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { BACKUP_COPIED, isFailing, type CopyStatus } from '../../../health/copies.ts';
+import type { BackupStatus } from '../../../health/history.ts';
 import { lateFrom } from '../../../health/schedule.ts';
 import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -94,7 +97,8 @@ function runProblem(
 }
 
 /** The condition `BackupCopied`, which has the state of the worst copy. A cluster that never had copies lacks it. */
-export function copiedFindings({ cluster }: ReadContext, copies: readonly CopyStatus[] = []): Finding[] {
+export function copiedFindings({ cluster, names }: ReadContext, backups: BackupStatus): Finding[] {
+  const { copies = [] } = backups;
   const type = BACKUP_COPIED;
   if (copies.length === 0) {
     const wasWanted = cluster.status?.conditions?.some((condition) => condition.type === type) === true;
@@ -109,6 +113,12 @@ export function copiedFindings({ cluster }: ReadContext, copies: readonly CopySt
       : pending.length > 0
         ? (['Unknown', pending] as const)
         : (['True', copies] as const);
-  const message = shown.map((copy) => `copy ${copy.name}: ${withoutStop(copy.message)}`).join('; ');
+  const says = shown.map((copy) => `copy ${copy.name}: ${withoutStop(copy.message)}`).join('; ');
+  const message = conditionMessage({ says, ...offerIfHeld(backups, names.cluster) }, names.namespace);
   return [{ type, status, reason: shown[0]?.reason as Reason, message }];
+}
+
+function offerIfHeld(backups: BackupStatus, cluster: string): Omit<Advice, 'says'> {
+  const held = backups.copies?.find(({ reason }) => reason === 'CopyRetentionHeld')?.retentionHeld;
+  return held ? acceptanceOffer(backups, { cluster, backup: held.backup }) : { actions: [] };
 }

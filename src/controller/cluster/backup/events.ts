@@ -1,15 +1,21 @@
+import { command } from '../../../advice/actions.ts';
+import { backupsWithLostData, firstLosses, lossesInOneLine } from '../../../api/losses.ts';
 import { retentionWarnings } from '../../../api/retention.ts';
+import { nameOf } from '../../../archive/backup-names.ts';
 import { sentence } from '../../../base/failure.ts';
-import type { EventDetails } from '../../../kube/events.ts';
+import { MAX_NOTE_BYTES, type EventDetails } from '../../../kube/events.ts';
 import type { BackupStatus } from '../../../health/history.ts';
 import type { Assessment } from '../../../health/intact.ts';
 import { problemOf, type Outcome } from '../../../health/job-outcome.ts';
+import type { ClusterNames } from '../../../model/names.ts';
 import type { ReadContext } from '../../model/context.ts';
 
 const action = 'Backup';
 
+type Names = Pick<ClusterNames, 'namespace' | 'cluster'>;
+
 /** The events for a backup run that has ended, given the status that includes it. */
-export function runEvents(outcome: Outcome, { retentionHeld }: BackupStatus): EventDetails[] {
+export function runEvents(outcome: Outcome, { retentionHeld }: BackupStatus, names: Names): EventDetails[] {
   const { job, report } = outcome;
   const failure = problemOf(outcome);
   const { key = '' } = report?.backup ?? {};
@@ -21,10 +27,32 @@ export function runEvents(outcome: Outcome, { retentionHeld }: BackupStatus): Ev
   if (failure !== undefined)
     events.push({ type: 'Warning', reason: 'BackupFailed', action, note: `${job}: ${sentence(failure)}` });
   if (retentionHeld?.backup === key) {
-    const note = `${job}: retention is held: ${retentionHeld.message}`;
+    const note = heldNote(job, retentionHeld, names);
     events.push({ type: 'Warning', reason: 'RetentionHeld', action, note });
   }
   return events;
+}
+
+/** As many losses as an event has room for. They include what the message of the hold says. */
+function heldNote(
+  job: string,
+  held: NonNullable<BackupStatus['retentionHeld']>,
+  { namespace, cluster }: Names,
+): string {
+  const { message, backup, losses = [], moreLosses = 0 } = held;
+  if (losses.length + moreLosses === 0) return `${job}: retention is held: ${message}`;
+  const noteWith = (count: number): string => {
+    const shown = firstLosses(held, count);
+    const commands = backupsWithLostData(shown).map((id) =>
+      command('compare', { cluster, backups: [id, nameOf(backup)] }, namespace),
+    );
+    return [
+      `${job}: retention is held. Accepting ${nameOf(backup)} gives up: ${lossesInOneLine(shown)}`,
+      ...commands,
+    ].join('\n');
+  };
+  const notes = losses.map((_loss, index) => noteWith(index + 1));
+  return notes.findLast((note) => Buffer.byteLength(note) <= MAX_NOTE_BYTES) ?? noteWith(0);
 }
 
 /** The events for backups that are gone although retention did not delete them, and for overwritten ones. */

@@ -423,7 +423,7 @@ test.each([
     await bao.run('backup', { backup: made(hour), ...bucket([hour], { predecessor }) });
   await bao.list(bucket([5]));
   expect(bao.condition('PredecessorBackups')).toMatch(
-    /^True Undecided.*8 backup.*\n.*openbao restore bao .*\n.*annotate/,
+    /^True Undecided.*8 backup.*\n.*gives up:\n- .*\n.*openbao restore bao .*\n.*annotate/,
   );
   expect(bao.events.filter((reason) => reason === 'PredecessorFound')).toHaveLength(1);
   // It may be left over from a hold of the lost cluster.
@@ -439,7 +439,9 @@ test('of several predecessors none is suggested, and the restore of any one sett
   const newest = made(0).key.replace('0a1b2c3d', '99999999');
   const predecessor = { count: 8, newest, finished: made(0).finished, clusters: 2 };
   await bao.run('backup', { backup: made(4, { kind: 'pre-restore' }), ...bucket([4], { predecessor }) });
-  expect(bao.condition('PredecessorBackups')).toMatch(/^True .*several.*\n.*restore bao --namespace=\w+\n/);
+  expect(bao.condition('PredecessorBackups')).toMatch(
+    /^True .*several.*\n.*gives up:\n- .*\n.*restore bao --namespace=\w+\n/,
+  );
   await bao.change({ status: { clusterId: '88888888-0000' } });
   expect(bao.condition('PredecessorBackups')).toMatch(/^False Settled/);
 });

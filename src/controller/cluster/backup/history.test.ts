@@ -89,6 +89,25 @@ test('a run counts once, and its end is recorded in one event', async () => {
   expect(notes.sort()).toEqual([`one: created verified backup ${MADE.key}`, 'two: refused (store-login)']);
 });
 
+test('of 200 lost engines, the status has those of the report, and the event as many as fit with the number of the others', async () => {
+  const notes: string[] = [];
+  const kube = await withBackups(notes);
+  putRun(kube, 'wiped');
+  const losses = Array.from({ length: 12 }, (_loss, index) => ({
+    what: `a KV engine with 10 secrets and 25 older versions (UUID ${index})`,
+    backup: 'kqzmtbxw',
+  }));
+  const held = { reason: 'EntriesLost', message: 'gone', key: MADE.key, losses, moreLosses: 188 };
+  endJob(kube, 'wiped', { backup: MADE, held });
+  await kube.reconcile('bao');
+  expect(statusOf(kube).retentionHeld).toMatchObject({ losses, moreLosses: 188 });
+  const note = notes.find((each) => each.includes('is held')) ?? '';
+  const [, more] =
+    /; and (\d+) more\nkubectl openbao compare kqzmtbxw \S+ bao --namespace=team$/.exec(note) ?? [];
+  expect(Number(more) + note.split('UUID').length - 1).toBe(200);
+  expect(note.length).toBeLessThan(1_020);
+});
+
 test('RET-3: a run that deleted no old backup is reported, and the next pods know what a person has accepted', async () => {
   const notes: string[] = [];
   const kube = await withBackups(notes);

@@ -95,7 +95,7 @@ function addBackup(
       (run) => run.outcome === outcome && isOverlapped(run, others, before.status, ctx.operator.now()),
     ),
   });
-  return { status, events: [...events, ...runEvents(outcome, status)] };
+  return { status, events: [...events, ...runEvents(outcome, status, ctx.names)] };
 }
 
 function addListing(

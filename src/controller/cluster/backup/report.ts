@@ -104,7 +104,7 @@ export function backupReport(
     ...predecessorFinding(status, names, conditions),
     ...intactFinding(status, names, operator.now(), conditions),
     ...rehearsalFindings(ctx, observed, status, sealKeys),
-    ...copiedFindings(ctx, status.copies),
+    ...copiedFindings(ctx, status),
     ...refusedFindings(refused),
   ];
   const isUnderWay = ready.status === 'Unknown' || plan.isFirstOwed === true || backups.some(isActive);

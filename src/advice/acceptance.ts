@@ -1,0 +1,66 @@
+/** The offer to accept a backup. Wherever it is made, it lists all that it gives up. */
+import { backupsWithLostData, type LossList } from '../api/losses.ts';
+import { nameOf } from '../archive/backup-names.ts';
+import type { BackupStatus } from '../health/history.ts';
+import { action, type Action } from './actions.ts';
+import type { Advice } from './advice.ts';
+
+/** The hold of one store. */
+interface Hold extends LossList {
+  readonly backup: string;
+  /** Name of the copy; absent for the first store. */
+  readonly copy?: string;
+}
+
+/** The part of `status.backup` with the holds. */
+type Holds = Pick<BackupStatus, 'retentionHeld' | 'copies'>;
+
+/** One annotation accepts a backup in the first store and in all copies. A loss counts for the first of them that has it. */
+function holdsIn({ retentionHeld, copies = [] }: Holds): Hold[] {
+  const all: Hold[] = [
+    ...(retentionHeld ? [retentionHeld] : []),
+    ...copies.flatMap(({ name, retentionHeld: held }) => (held ? [{ ...held, copy: name }] : [])),
+  ];
+  return all.map((hold, index) => {
+    const earlier = all
+      .slice(0, index)
+      .flatMap(({ losses = [] }) => losses.map(({ engine, what }) => engine ?? what));
+    return {
+      ...hold,
+      losses: hold.losses?.filter(({ engine, what }) => !earlier.includes(engine ?? what)) ?? [],
+    };
+  });
+}
+
+function lookingAt(hold: Hold, cluster: string): Action[] {
+  const { backup, copy, moreLosses = 0 } = hold;
+  return [
+    ...backupsWithLostData(hold).map((id) =>
+      action('compare', { cluster, backups: [id, nameOf(backup)], copy }),
+    ),
+    ...(moreLosses > 0 ? [action('listBackups', { cluster, copy })] : []),
+  ];
+}
+
+/**
+ * What accepting a backup gives up, with the actions that show more of it, and last the one that accepts. Older executors report no losses.
+ * @param alternatives what to do instead if the data is needed
+ */
+export function acceptanceOffer(
+  status: Holds,
+  accepted: { readonly cluster: string; readonly backup: string },
+  alternatives: readonly Action[] = [],
+): Pick<Advice, 'givenUp' | 'actions'> {
+  const holds = holdsIn(status);
+  const losses = holds.flatMap((hold) => hold.losses ?? []);
+  // The stores mostly have the same losses, so their numbers do not add up.
+  const moreLosses = Math.max(0, ...holds.map((hold) => hold.moreLosses ?? 0));
+  return {
+    ...(losses.length + moreLosses > 0 && { givenUp: { losses, moreLosses } }),
+    actions: [
+      ...holds.flatMap((hold) => lookingAt(hold, accepted.cluster)),
+      ...alternatives,
+      action('acceptBackup', accepted),
+    ],
+  };
+}
