@@ -154,3 +154,100 @@
       - { do: wait, minutes: 75 }
       - { do: backUp }
       - { do: rotateKey, mislaysFile: false }
+
+- id: last-copy/unnamed-in-offer
+  says: The report of a backup lists no losses, so an acceptance gives up engines that its offer has not named.
+  needs: [[disableEngine, disableEngines]]
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 3 }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: disableEngines }
+      - { do: backUp }
+
+- id: latest/clone-data
+  says: A clone that has grown since its restore becomes latest.
+  needs: [cloneGrows, cloneBacksUp]
+  history:
+    site: servers
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: {}, asTest: true }
+      - { do: cloneGrows }
+      - { do: cloneBacksUp }
+
+- id: retention/live-data
+  says: After two backups of a clone that has grown, prune with production's address deletes all backups of production.
+  needs: [cloneGrows, cloneBacksUp, prune]
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: {}, asTest: true }
+      - { do: cloneGrows }
+      - { do: cloneBacksUp }
+      - { do: cloneBacksUp }
+      - { do: prune, diesAfter: 0, besideBackup: false }
+
+- id: comes-to-rest/writes
+  says: Once retention has deleted the backups from before a clone's, production counts as the successor of the clone's origin, and as having lost its data.
+  needs: [clone, cloneBacksUp]
+  history:
+    site: servers
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: true, retention: {} }
+      - { do: cloneBacksUp }
+      - { do: write, engine: apps, count: 12 }
+      - { do: copy, diesAfter: 0 }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: backUp }
+
+- id: latest/clone-data
+  says: The acceptance of a backup from a clock that is ahead also covers the later backups of a clone.
+  needs: [backUpWithWrongClock, accept, cloneBacksUp]
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: {} }
+      - { do: cloneBacksUp }
+      - { do: backUpWithWrongClock, hours: 3 }
+      - { do: accept }
+      - { do: cloneBacksUp }
+
+- id: reaches-health/failure-url
+  says: A backup from a clock that is ahead counts as later than those of rebuilt servers, so no acceptance ends their break.
+  needs: [backUpWithWrongClock, rebuildServers]
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUpWithWrongClock, hours: 3 }
+      - { do: rebuildServers, sameAddresses: false }

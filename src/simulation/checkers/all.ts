@@ -1,6 +1,7 @@
 import { backupsResume } from './backups-resume.ts';
 import type { Checker } from './checker.ts';
 import { comesToRest } from './comes-to-rest.ts';
+import { fullOffer } from './full-offer.ts';
 import { greenBackup } from './green-backup.ts';
 import { greenStatus } from './green-status.ts';
 import { lastCopy } from './last-copy.ts';
@@ -17,7 +18,7 @@ import { sameVerdict } from './same-verdict.ts';
 
 /** Every invariant. */
 export const CHECKERS: readonly Checker[] = [
-  ...[noCrash, noBusyLoop, oneCluster, lastCopy, lastKey, retention],
+  ...[noCrash, noBusyLoop, oneCluster, lastCopy, fullOffer, lastKey, retention],
   ...[latest, greenBackup, greenStatus, sameVerdict, oldBackupsNamed],
   ...[noAlarm, backupsResume, reachesHealth, comesToRest],
 ];

@@ -102,7 +102,7 @@ function checkEngines(scene: Scene, { report }: Run, violated: Violated): void {
 }
 
 /** Only the present executor is judged, and only if it can read and list the whole bucket. */
-function couldCompare({ world, site }: Scene): boolean {
+export function couldCompare({ world, site }: Scene): boolean {
   return site.settings.release === undefined && listsAll(site.bucket) && world.mayBackups('list', 'read');
 }
 

@@ -5,7 +5,9 @@ import type { ServerSite } from '../world/server-site.ts';
 import type { Retention } from '../world/site.ts';
 import { oneOf, type Step, type StepKind } from './step.ts';
 import { BACKUP_STEPS, retention } from './steps/backups.ts';
+import { CLONE_STEPS } from './steps/clones.ts';
 import { DATA_STEPS } from './steps/data.ts';
+import { HOUSEKEEPING_STEPS, NAMESPACE_STEPS } from './steps/housekeeping.ts';
 import { KUBERNETES_DISASTER_STEPS } from './steps/kubernetes-disasters.ts';
 import { KUBERNETES_LIFE_STEPS } from './steps/kubernetes-life.ts';
 import { KUBERNETES_PEOPLE_STEPS } from './steps/kubernetes-people.ts';
@@ -33,14 +35,14 @@ export interface History {
   readonly steps: readonly Step[];
 }
 
-const COMMON = [...DATA_STEPS, ...BACKUP_STEPS, ...STORE_STEPS];
+const COMMON = [...DATA_STEPS, ...BACKUP_STEPS, ...STORE_STEPS, ...HOUSEKEEPING_STEPS];
 
 /** The kinds of steps of each site. */
 export const STEP_KINDS: {
   servers: readonly StepKind<ServerSite>[];
   kubernetes: readonly StepKind<KubernetesSite>[];
 } = {
-  servers: [...COMMON, ...SERVER_STEPS],
+  servers: [...COMMON, ...SERVER_STEPS, ...CLONE_STEPS, ...NAMESPACE_STEPS],
   kubernetes: [...COMMON, ...KUBERNETES_LIFE_STEPS, ...KUBERNETES_DISASTER_STEPS, ...KUBERNETES_PEOPLE_STEPS],
 };
 

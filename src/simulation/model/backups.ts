@@ -1,6 +1,8 @@
 import { createHash } from 'node:crypto';
 import { readArchive } from '../openbao/archive.ts';
+import { clusterIdIn } from '../openbao/first-data.ts';
 import { secretsIn } from '../openbao/kv.ts';
+import { mountsIn } from '../openbao/mounts.ts';
 import { rootKeyIn, type SealKey } from '../openbao/seal.ts';
 import type { Bucket } from '../store/bucket.ts';
 
@@ -12,6 +14,9 @@ export interface Snapshot {
   /** Whether production had lost its data, and ran empty. */
   readonly isOfEmptySuccessor: boolean;
   readonly secrets: ReadonlySet<string>;
+  /** The start of the UUID of each secrets engine, as reports name it, by its path without the slash. */
+  readonly engines: ReadonlyMap<string, string>;
+  readonly clusterId: string;
   /** The seal key that its data needs. */
   readonly sealKey: SealKey;
   /** The commit of the earlier executor that has stored it. Its manifest then names no members. */
@@ -34,11 +39,15 @@ export class Snapshots {
   readonly #digests = new WeakMap<Buffer, string>();
 
   /** Records a snapshot that a server hands out. */
-  add(archive: Buffer, facts: Omit<Snapshot, 'secrets' | 'sealKey'>): void {
+  add(archive: Buffer, facts: Omit<Snapshot, 'secrets' | 'engines' | 'clusterId' | 'sealKey'>): void {
     const entries = readArchive(archive)?.entries ?? new Map();
     this.#byDigest.set(digestOf(archive), {
       ...facts,
       secrets: secretsIn(entries),
+      engines: new Map(
+        mountsIn(entries, 'mounts').map(({ path, uuid }) => [path.slice(0, -1), uuid.slice(0, 8)]),
+      ),
+      clusterId: clusterIdIn(entries),
       sealKey: rootKeyIn(entries),
     });
   }

@@ -1,5 +1,6 @@
 import type { Random } from '../../base/testing/oracle.ts';
 import { uuid } from '../machine/identifiers.ts';
+import type { Call } from './messages.ts';
 import { addMount, folderOf } from './mounts.ts';
 import { DEFAULT_POLICY, policyKey } from './policies.ts';
 import { rotateKeyring, rotateRootKey, type SealKeys } from './seal.ts';
@@ -34,12 +35,18 @@ export function clusterIdIn(entries: Entries): string {
 /** What a new cluster has stored. */
 export function firstData(keys: SealKeys, random: Random): Entries {
   const storage = new Transaction(new Map(OTHERS.map((key) => [key, {}])));
-  const context = { storage, random };
   storage.put(CLUSTER, { id: uuid(random) });
   storage.put(RAFT_TLS, uuid(random));
   rotateKeyring(storage, random);
   rotateRootKey(storage, keys);
   storage.put(policyKey('default'), { name: 'default', policy: DEFAULT_POLICY });
+  addBuiltInMounts({ storage, random });
+  return storage.entries;
+}
+
+/** Adds the mounts that each namespace has, and the entries that its identity store begins with. */
+export function addBuiltInMounts(context: Pick<Call, 'storage' | 'random'>): void {
+  const { storage } = context;
   addMount(context, 'local-mounts', 'cubbyhole', { type: 'cubbyhole' });
   addMount(context, 'mounts', 'sys', { type: 'system' });
   addMount(context, 'auth', 'token', { type: 'token' });
@@ -47,5 +54,4 @@ export function firstData(keys: SealKeys, random: Random): Entries {
   storage.put(`${identity}oidc_provider/assignment/allow_all`, {});
   storage.put(`${identity}oidc_provider/provider/default`, {});
   storage.put(`${identity}oidc_tokens/named_keys/default`, {});
-  return storage.entries;
 }

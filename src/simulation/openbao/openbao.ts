@@ -90,6 +90,16 @@ export class OpenBao {
     return token;
   }
 
+  /** Changes the data of a leader without a request, and returns whether anything was written. */
+  change(leader: Server, write: (context: Pick<Call, 'storage' | 'random'>) => void): boolean {
+    const { entries = new Map(), index = 0 } = leader.replica ?? {};
+    const storage = new Transaction(entries);
+    write({ storage, random: this.#random });
+    if (storage.writes > 0)
+      this.raft.commit(leader, { entries: storage.entries, index: index + storage.writes });
+    return storage.writes > 0;
+  }
+
   /** Undefined if a standby leaves the request to the active server, because it writes or has an unknown token. */
   #handle(server: Server, replica: Replica, request: Request): Response | undefined {
     const { isLeader, missedRestore } = server;

@@ -2,6 +2,7 @@ import type { Scene } from '../model/scene.ts';
 import { secretsIn } from '../openbao/kv.ts';
 import type { Fields } from '../openbao/messages.ts';
 import { mountAt } from '../openbao/mounts.ts';
+import type { OpenBao } from '../openbao/openbao.ts';
 import type { Server } from '../openbao/server.ts';
 
 /** Sends a request as an administrator, and returns whether it succeeded. */
@@ -19,6 +20,12 @@ export function administer(
 export function servingLeader({ site, model }: Scene): Server | undefined {
   const leader = site.leader();
   return leader && !leader.isRestoring && !model.isDataGone ? leader : undefined;
+}
+
+/** Changes what production has stored, where the fake has no request for it. Returns whether anything was written. */
+export function changeStorage(scene: Scene, write: Parameters<OpenBao['change']>[1]): boolean {
+  const leader = servingLeader(scene);
+  return leader !== undefined && scene.world.openbao.change(leader, write);
 }
 
 /** Writes new secrets into an engine, which is enabled if need be, and returns those that were acknowledged. */

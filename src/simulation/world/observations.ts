@@ -9,7 +9,11 @@ export interface Report {
   readonly failure?: { readonly code: string };
   readonly backup?: { readonly key: string };
   readonly verified?: { readonly key: string; readonly discarded?: object };
-  readonly held?: { readonly key: string };
+  readonly held?: {
+    readonly key: string;
+    readonly losses?: readonly { readonly engine?: string }[];
+    readonly moreLosses?: number;
+  };
   readonly [field: string]: unknown;
 }
 

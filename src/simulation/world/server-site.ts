@@ -89,6 +89,16 @@ export class ServerSite implements Site {
     installation.servers = [];
   }
 
+  /** Lets a server at a new host join restored ones. They restart first: until then they have their earlier TLS key of Raft. */
+  async grow(installation: Installation): Promise<void> {
+    const { openbao, clock } = this.#world;
+    for (const server of installation.servers) openbao.stop(server);
+    const restarted = installation.servers.map(({ settings, disk }) => openbao.start(settings, disk));
+    const hosts = restarted.map(({ settings }) => settings.host);
+    installation.servers = [...restarted, this.#startServer(this.#newHost(installation.owner), hosts)];
+    await clock.run(30_000);
+  }
+
   /** Replaces the oldest server of production by one at a new host. Returns false, and keeps it, if the new one gets no vote. */
   async replaceServer(): Promise<boolean> {
     const { openbao, clock } = this.#world;

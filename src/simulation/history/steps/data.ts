@@ -1,10 +1,12 @@
+import type { Scene } from '../../model/scene.ts';
 import { administer, servingLeader, writeSecrets } from '../../people/secrets.ts';
 import type { Site } from '../../world/site.ts';
 import { counted, oneOf, stepsFor } from '../step.ts';
 
 const step = stepsFor<Site>();
+const ENGINES = ['secret', 'apps'] as const;
 /** The engines that applications use. */
-export const engine = oneOf('secret', 'apps');
+export const engine = oneOf(...ENGINES);
 
 /** What applications and people do to secrets. */
 export const DATA_STEPS = [
@@ -42,15 +44,23 @@ export const DATA_STEPS = [
   }),
   step('disableEngine', {
     parameters: { engine },
-    run(scene, { engine: path }) {
-      const { model } = scene;
-      const leader = servingLeader(scene);
-      const secrets = [...model.live.keys()].filter((secret) => secret.startsWith(`${path}/`));
-      if (leader === undefined || secrets.length === 0) return undefined;
-      administer(scene, leader, `DELETE sys/mounts/${path}`);
-      model.remove(secrets);
-      for (const secret of secrets) model.lost.add(secret);
-      return `A person disables the engine ${path}/ with ${counted(secrets.length, 'secret')} by mistake.`;
-    },
+    run: (scene, { engine: path }) => disable(scene, [path]),
   }),
+  step('disableEngines', { weight: 1, run: (scene) => disable(scene, ENGINES) }),
 ];
+
+/** Disables those of these engines that have secrets. */
+function disable(scene: Scene, paths: readonly string[]): string | undefined {
+  const { model } = scene;
+  const leader = servingLeader(scene);
+  if (leader === undefined) return undefined;
+  const disabled = paths.flatMap((path) => {
+    const secrets = [...model.live.keys()].filter((secret) => secret.startsWith(`${path}/`));
+    if (secrets.length === 0) return [];
+    administer(scene, leader, `DELETE sys/mounts/${path}`);
+    model.remove(secrets);
+    for (const secret of secrets) model.lost.add(secret);
+    return `the engine ${path}/ with ${counted(secrets.length, 'secret')}`;
+  });
+  return disabled.length === 0 ? undefined : `A person disables ${disabled.join(' and ')} by mistake.`;
+}

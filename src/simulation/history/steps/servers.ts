@@ -1,28 +1,12 @@
 import * as fc from 'fast-check';
-import type { Scene } from '../../model/scene.ts';
 import { CONSENT, keyInRow, restoreByExecutor } from '../../people/restores.ts';
-import { noteRecovered, writeSecrets } from '../../people/secrets.ts';
-import type { Installation, ServerSite } from '../../world/server-site.ts';
+import { noteRecovered } from '../../people/secrets.ts';
+import type { ServerSite } from '../../world/server-site.ts';
 import { COPY_BUCKET } from '../../world/site.ts';
 import { DAY } from '../../world/world.ts';
 import { counted, oneOf, stepsFor } from '../step.ts';
-import { retention } from './backups.ts';
 
 const step = stepsFor<ServerSite>();
-
-/** Restores a backup of production into other servers, and returns whether that worked. */
-async function restoreInto(scene: Scene<ServerSite>, target: Installation, row: number): Promise<boolean> {
-  // The person who makes a clone forgets the flag.
-  const flags = target.owner === 'scratch' ? ['--test'] : [];
-  const { world, site } = scene;
-  const key = keyInRow(scene, row);
-  if (key === undefined) return false;
-  await world.clock.run(15_000);
-  const run = await world.finish(
-    site.startExecutor(['restore', key, ...flags], { env: site.serverVariables(target) }),
-  );
-  return run.exitCode === 0;
-}
 
 function describeRestore(
   backup: string,
@@ -107,16 +91,6 @@ export const SERVER_STEPS = [
       return describeRestore(backup, parameters);
     },
   }),
-  step('testRestore', {
-    isOrdinary: true,
-    parameters: { row: oneOf(0, 1) },
-    async run(scene, { row }) {
-      const scratch = scene.site.install('scratch', 1);
-      const isRestored = await restoreInto(scene, scratch, row);
-      scene.site.destroy(scratch);
-      return isRestored ? 'A person tests a restore on a spare server.' : undefined;
-    },
-  }),
   step('rebuildServers', {
     parameters: { sameAddresses: fc.boolean() },
     run({ site, model }, { sameAddresses }) {
@@ -125,33 +99,6 @@ export const SERVER_STEPS = [
       site.production.servers = site.install('production', hosts.length, sameAddresses ? hosts : []).servers;
       model.isDataGone = true;
       return `All servers are lost, and built again empty at ${sameAddresses ? 'the same' : 'new'} addresses.`;
-    },
-  }),
-  step('clone', {
-    parameters: { ownOrigin: fc.boolean(), retention },
-    async run(scene, parameters) {
-      const { site } = scene;
-      const origin = parameters.ownOrigin ? 'staging' : site.production.origin;
-      const clone = { ...site.install('clone', 1), origin, retention: parameters.retention };
-      const isRestored = site.clone === undefined && (await restoreInto(scene, clone, 0));
-      if (isRestored) site.clone = clone;
-      else site.destroy(clone);
-      const changes = `the retention ${JSON.stringify(clone.retention)}${parameters.ownOrigin ? ' and an origin of its own' : ''}`;
-      return isRestored
-        ? `A person restores a clone, and gives it production's configuration with ${changes}.`
-        : undefined;
-    },
-  }),
-  step('cloneBacksUp', {
-    isReaction: true,
-    weight: 4,
-    run(scene) {
-      const { clone } = scene.site;
-      const leader = clone?.servers.find((server) => server.isLeader);
-      if (clone === undefined || leader === undefined) return undefined;
-      writeSecrets(scene, leader, 'secret', 1);
-      scene.site.startBackup(clone);
-      return 'The clone gets a secret of its own, and its timer backs up.';
     },
   }),
   step('changeOrigin', {

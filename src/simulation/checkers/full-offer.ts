@@ -1,0 +1,55 @@
+import type { Snapshot } from '../model/backups.ts';
+import type { Scene } from '../model/scene.ts';
+import type { Run } from '../world/observations.ts';
+import { type Checker, some, type Violated } from './checker.ts';
+import { couldCompare } from './green-backup.ts';
+
+/**
+ * An offer to accept a backup names each lost engine once, or counts it among those that did not fit. The acceptance lets retention delete
+ * their last copies, so this belongs to `last-copy`. But the history can go on.
+ */
+export const fullOffer: Checker = {
+  name: 'last-copy',
+  start: (scene, violated) => ({
+    observe(observation) {
+      if (observation.type === 'run' && isOfProduction(observation.run) && couldCompare(scene))
+        checkOffer(scene, observation.run, violated);
+    },
+  }),
+};
+
+function isOfProduction({ program, args, process }: Run): boolean {
+  return program === 'executor' && args[0] === 'backup' && process.launch.owner === 'production';
+}
+
+function checkOffer(scene: Scene, { report }: Run, violated: Violated): void {
+  const { key, losses = [], moreLosses = 0 } = report?.held ?? {};
+  const offered = scene.model.backups().find((backup) => backup.key === key)?.snapshot;
+  if (offered === undefined) return;
+  const named = losses.flatMap(({ engine }) => engine ?? []);
+  if (new Set(named).size < named.length)
+    violated('named-twice-in-offer', `the offer to accept ${key} names an engine twice: ${some(named)}`);
+  const unnamed = [...enginesGivenUp(scene, offered)].filter(([id]) => !named.includes(id));
+  if (unnamed.length > moreLosses)
+    violated(
+      'unnamed-in-offer',
+      `the offer to accept ${key} does not name ${some(unnamed.map(([id, path]) => `${path}/ (${id})`))}`,
+    );
+}
+
+/** The paths of the lost engines that an earlier backup of the same cluster has, by their IDs. Another cluster is given up as a whole. */
+function enginesGivenUp({ model }: Scene, offered: Snapshot): Map<string, string> {
+  const earlier = model
+    .backups()
+    .map(({ snapshot }) => snapshot)
+    .filter(({ isOfProduction, clusterId }) => isOfProduction && clusterId === offered.clusterId)
+    // The manifests of earlier releases may list no engines.
+    .filter(({ taken, release }) => taken < offered.taken && release === undefined);
+  const found = new Map<string, string>();
+  for (const secret of model.lost) {
+    const [path = ''] = secret.split('/');
+    const id = earlier.find(({ secrets }) => secrets.has(secret))?.engines.get(path);
+    if (id !== undefined && id !== offered.engines.get(path)) found.set(id, path);
+  }
+  return found;
+}
