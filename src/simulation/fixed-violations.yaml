@@ -1540,3 +1540,66 @@
       - { do: verifyAll, asRoutine: false }
       - { do: backUp }
       - { do: followStatus, line: 0 }
+
+- id: green-backup/lost-engine-without-retention
+  says: All backups of production vanish before it loses an engine, which only the later backup of a clone with its own origin has.
+  history:
+    site: servers
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 3 }
+      - { do: backUp }
+      - { do: clone, ownOrigin: true, retention: {} }
+      - { do: lifecycleRule, days: 0, onlyLarge: false }
+      - { do: disableEngine, engine: secret }
+      - { do: backUp }
+      - { do: cloneBacksUp }
+      - { do: backUp }
+
+- id: green-backup/vanished-backups
+  says: Snapshots vanish, and their manifests are moved into another bucket, where they look like a copy in progress.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: wait, minutes: 75 }
+      - { do: lifecycleRule, days: 0, onlyLarge: true }
+      - { do: moveBucket }
+      - { do: backUp }
+
+- id: latest/clone-data
+  says: A restore with --take-over is killed at its end, and a clone backs up before production does.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: {} }
+      - { do: backUp }
+      - { do: rebuildServers, sameAddresses: false }
+      - { do: restore, row: 0, onTerminal: false, fromCopy: false, takesOver: true, diesAfter: 6 }
+      - { do: cloneBacksUp }
+
+- id: latest/discarded-data
+  says: A restore is killed before it marks its backup, and a listing that ends early hides its record.
+  history:
+    site: servers
+    seed: 130932
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: false }
+    steps:
+      - { do: listingEndsEarly }
+      - { do: timersTogether, latencies: [13, 18, 7, 25] }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: restore, row: 1, onTerminal: false, fromCopy: false, takesOver: true, diesAfter: 2 }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 3 }
+      - { do: backUp }
+      - { do: restore, row: 1, onTerminal: false, fromCopy: false, takesOver: false, diesAfter: 4 }

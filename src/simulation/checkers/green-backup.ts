@@ -4,13 +4,15 @@ import { folderOf, listsAll } from '../world/site.ts';
 import { DAY, MINUTE } from '../world/world.ts';
 import { type Checker, some, type Violated } from './checker.ts';
 
+/** Snapshots that something else than our programs has deleted, by their keys: when they were taken, and when deleted. */
+type Vanished = Map<string, { readonly taken: number; readonly time: number }>;
+
 /** A backup that reports success can be found and restored, and nothing is wrong that it could have seen. */
 export const greenBackup: Checker = {
   name: 'green-backup',
   start(scene, violated) {
     const { model } = scene;
-    /** Snapshots that something else than our programs has deleted, with the time. */
-    const vanished = new Map<string, number>();
+    const vanished: Vanished = new Map();
     return {
       observe(observation) {
         if (observation.type === 'object' && observation.by === undefined)
@@ -23,7 +25,8 @@ export const greenBackup: Checker = {
         if (scene.site.settings.release === undefined) checkOwnBackup(scene, run, violated);
         checkEngines(scene, run, violated);
         const unaccepted = [...vanished].filter(
-          ([, time]) => time > model.acceptedAt && time < run.process.started,
+          ([key, { taken, time }]) =>
+            time > model.acceptedAt && Math.max(time, endOfMove(scene, key, taken)) < run.process.started,
         );
         checkVanished(
           scene,
@@ -35,24 +38,23 @@ export const greenBackup: Checker = {
   },
 };
 
-function noteLoss(scene: Scene, { bucket, change }: Observed<'object'>, vanished: Map<string, number>): void {
+/** For a day, a manifest that was moved here looks like one whose snapshot is still being copied, whether that vanished before or after. */
+function endOfMove({ site }: Scene, key: string, taken: number): number {
+  const arrived = site.bucket.get(`${key}.json`)?.modified.getTime() ?? 0;
+  return arrived > taken + MINUTE ? arrived + DAY : 0;
+}
+
+function noteLoss(scene: Scene, { bucket, change }: Observed<'object'>, vanished: Vanished): void {
   const { model, world, site } = scene;
   if (bucket !== site.settings.bucket) return;
   const snapshot = change.now === undefined ? model.snapshots.in(change.before?.body) : undefined;
-  if (snapshot !== undefined) {
-    // For a day, a manifest that was moved here looks like one whose snapshot is still being copied.
-    const arrived = site.bucket.get(`${change.key}.json`)?.modified.getTime() ?? 0;
-    vanished.set(
-      change.key,
-      Math.max(world.clock.now(), arrived > snapshot.taken + MINUTE ? arrived + DAY : 0),
-    );
-  }
+  if (snapshot !== undefined) vanished.set(change.key, { taken: snapshot.taken, time: world.clock.now() });
   // A backup that vanishes whole leaves no evidence.
   for (const key of vanished.keys()) if (site.bucket.get(`${key}.json`) === undefined) vanished.delete(key);
 }
 
 /** Retention deletes the manifest of a backup that has exceeded its limits. A later change of the limits does not bring it back. */
-function forgetExpired({ site }: Scene, { change }: Observed<'object'>, vanished: Map<string, number>): void {
+function forgetExpired({ site }: Scene, { change }: Observed<'object'>, vanished: Vanished): void {
   if (change.now !== undefined || Object.keys(site.settings.retention).length === 0) return;
   for (const key of vanished.keys()) if (change.key === `${key}.json`) vanished.delete(key);
 }
@@ -92,8 +94,10 @@ function checkEngines(scene: Scene, { report }: Run, violated: Violated): void {
   const { model, site } = scene;
   const backups = model.backups();
   const own = backups.find(({ key }) => key === report?.backup?.key)?.snapshot.secrets;
+  // What only a clone's backup has is no evidence: the clone may have added it.
+  const snapshots = backups.map(({ snapshot }) => snapshot).filter(({ isOfProduction }) => isOfProduction);
   const missed = [...model.lost].filter(
-    (secret) => own?.has(secret) === false && backups.some(({ snapshot }) => snapshot.secrets.has(secret)),
+    (secret) => own?.has(secret) === false && snapshots.some(({ secrets }) => secrets.has(secret)),
   );
   if (missed.length === 0 || !couldCompare(scene)) return;
   const kind =

@@ -115,14 +115,26 @@ function causeOf({ site }: Scene, chosen: Backup, { kind, better }: WrongChoice)
   return isOtherOrigin && kind !== 'discarded-data' ? `${kind}-of-other-origin` : kind;
 }
 
-/** No program can know of a restore that could not be recorded, of an unlisted backup that no run has noticed, or of a clone without its members. */
+/** Whether a listing shows neither the record of the last restore, nor the mark that a run which is not killed adds to its backup. */
+function isRestoreUnlisted({ bucket, settings }: Scene['site'], restored: Backup): boolean {
+  const record = bucket.objects(folderOf(settings)).findLast(({ key }) => key.endsWith('.started'));
+  const evidence = [record?.key, `${restored.key}.restored`];
+  return (
+    record !== undefined && !bucket.listing(folderOf(settings)).some(({ key }) => evidence.includes(key))
+  );
+}
+
+/** No program can know of a restore that could not be recorded or is not listed, of an unlisted backup that no run has noticed, or of a clone without its members. */
 function isUnknowable({ model, site }: Scene, chosen: Backup, { kind, better }: WrongChoice): boolean {
   if (site.bucket.listingLag > 0) return true;
   if (isUnlisted(site, better))
     return !model.backups().some(({ key }) => key > chosen.key && model.unlisted.has(key));
   if (kind === 'clone-data')
     return (chosen.snapshot.release ?? better.snapshot.release) !== undefined || awaitsTakeOver(model);
-  return kind === 'discarded-data' && model.lastRestore?.isRecordable === false;
+  return (
+    kind === 'discarded-data' &&
+    (model.lastRestore?.isRecordable === false || isRestoreUnlisted(site, better))
+  );
 }
 
 /** After `--take-over` the servers may be any, so the first backups are taken for theirs. */

@@ -156,12 +156,12 @@ export class Model {
       this.#noteSnapshot(observation);
     } else if (observation.type === 'restore' && this.#site.isProduction(observation.restore.leader)) {
       this.#replaceData(secretsIn(observation.restore.now));
-    } else if (isUnreported(observation)) {
-      this.changedOutsideAt = now;
     } else if (observation.type === 'run') {
       this.#noteUnlisted(observation.run);
+      // Also if it was killed: its record may have been written.
       if (observation.run.process.launch.env.BACKUP_TAKE_OVER !== undefined) this.takenOverAt = now;
     }
+    if (isUnreported(observation)) this.changedOutsideAt = now;
   }
 
   #noteSnapshot({ archive, server, by }: Observed<'snapshot'>): void {
