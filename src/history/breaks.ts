@@ -3,7 +3,15 @@ import { parseObjectKey } from '../archive/keys.ts';
 import { isAccepted } from './acceptance.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
 import { byScope, type Break, type StoredBreak, type BreakMark, type History } from './history.ts';
-import { breakOfLoss, findLosses, isBack, isUndone, type Loss } from './content-breaks.ts';
+import {
+  breakOfLoss,
+  findLosses,
+  hasReturned,
+  isBack,
+  isUndone,
+  lackedOfEngine,
+  type Loss,
+} from './content-breaks.ts';
 import { wasTest } from './earlier-releases.ts';
 import { findIdentityBreaks, lackedAfter } from './identity-breaks.ts';
 import {
@@ -12,6 +20,7 @@ import {
   restoresBefore,
   sinceTakeOver,
   type Line,
+  type OtherRestore,
   type Step,
   type Viewpoint,
 } from './line.ts';
@@ -34,14 +43,13 @@ export function findBreaks(history: History, newest: ListedBackup, view: Viewpoi
     losses.map((loss) => loss.found),
   );
   const found = [...identity, ...shown];
-  const kept = new Set(found.flatMap(({ withData }) => withData));
-  return [...found, ...stored.filter(({ lastGood }) => !kept.has(lastGood))].sort(byScope);
+  return [...found, ...stored.filter((each) => !found.some((other) => covers(other, each)))].sort(byScope);
 }
 
-/** The first break of each engine, and of each other thing that is lacking. An engine can be lost in several counts, or in steps. */
-export function oncePerEngine(breaks: readonly Break[]): Break[] {
-  return [...Map.groupBy(breaks, ({ engine, lacks }) => engine?.id ?? lacks).values()].flatMap((group) =>
-    group.slice(0, 1),
+/** Whether a break that the backups show says all that one in a mark does. One backup can be the last with several engines. */
+function covers({ withData, engine }: Break, stored: Break): boolean {
+  return (
+    withData.includes(stored.lastGood) && (stored.engine === undefined || stored.engine.id === engine?.id)
   );
 }
 
@@ -58,12 +66,14 @@ function stepsOfCluster({ restores }: History, { steps }: Line, newest: ListedBa
     isOrdinary(newest) ? newest : (steps.findLast(({ backup }) => isOrdinary(backup))?.backup ?? newest)
   ).cluster;
   const own: Step[] = [];
+  const pending: OtherRestore[] = [];
   let takeOver: Step['takeOver'];
   const first = steps.find(({ backup }) => isOrdinary(backup) && backup.cluster.id === id)?.backup;
-  for (const { backup, takeOver: next } of steps) {
+  for (const { backup, takeOver: next, restores: others = [] } of steps) {
     takeOver = next ?? takeOver;
+    pending.push(...others);
     if (backup.cluster.id !== id || !isOfServers(restores, backup, own.at(-1)?.backup, first)) continue;
-    own.push({ backup, takeOver });
+    own.push({ backup, takeOver, restores: pending.splice(0) });
     takeOver = undefined;
   }
   return own;
@@ -91,25 +101,32 @@ interface Found {
 }
 
 /** The breaks in a mark that are still open. Without its content, it is of an earlier release: the backups may show what it meant. */
-function storedBreaks({ key, breaks }: BreakMark, found: Found): Break[] {
+function storedBreaks({ key, breaks, isOrphan }: BreakMark, found: Found): Break[] {
   const { history, losses, newest } = found;
   if (
     key === newest.key ||
     (breaks === undefined && losses.some((loss) => loss.found.withData.includes(key)))
   )
     return [];
-  const isListed = history.backups.some((each) => each.key === key);
+  const good = history.backups.find((each) => each.key === key);
   const all = (breaks ?? [{ kind: 'EntriesLost', keepsAll: false }]).map((each) =>
-    breakIn(key, each, newest),
+    breakIn(key, good, each, newest),
   );
-  return dropEndedTotalLosses(
-    all.filter((each) => (isListed ? isOpen(each, found) : isOpenWithoutManifest(each, found))),
+  const open = dropEndedTotalLosses(
+    all.filter((each) => (good ? isOpen(each, found) : isOpenWithoutManifest(each, found))),
     all,
   );
+  return isOrphan === true && good === undefined ? open.map(withoutBackup) : open;
+}
+
+function withoutBackup(stored: Break): Break {
+  const message = `${stored.message}, which is no longer in the store`;
+  return { ...stored, message, withData: [], isGone: true };
 }
 
 function breakIn(
   lastGood: string,
+  good: ListedBackup | undefined,
   { kind, firstBad, keepsAll, engine }: StoredBreak,
   newest: ListedBackup,
 ): Break {
@@ -117,7 +134,7 @@ function breakIn(
   return {
     kind,
     message: `backup ${nameOf(firstBad ?? newest.key)} ${what} the older ${nameOf(lastGood)}`,
-    lacks: lackedAfter(kind, lastGood, firstBad),
+    lacks: engine ? lackedOfEngine(engine.id, good) : lackedAfter(kind, lastGood, firstBad),
     lastGood,
     firstBad,
     keepsAll,
@@ -137,8 +154,10 @@ function isOpen(stored: Break, { line, steps }: Found): boolean {
   return !isBack(stored, good, steps.slice(Math.max(at, before) + 1));
 }
 
-/** A backup that is archived or damaged is known by its key alone. */
-function isOpenWithoutManifest({ lastGood }: Break, { line, newest }: Found): boolean {
+/** A backup that is archived, damaged or gone is known by its key alone. */
+function isOpenWithoutManifest(stored: Break, { line, newest }: Found): boolean {
+  const { lastGood, firstBad = lastGood } = stored;
+  if (newest.key > firstBad && hasReturned(stored, newest)) return false;
   if (lastGood > newest.key || parseObjectKey(lastGood)?.clusterId !== parseObjectKey(newest.key)?.clusterId)
     return false;
   const isRestored = line.steps.some(

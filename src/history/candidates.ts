@@ -5,9 +5,9 @@ import { formatTime } from '../base/units.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import { parseObjectKey } from '../archive/keys.ts';
 import type { ListedBackup } from './backup.ts';
-import { oncePerEngine } from './breaks.ts';
 import { restoredKey, timeOfRestore, type Break, type History, type Restore } from './history.ts';
 import { byFinish } from './latest.ts';
+import { oncePerEngine } from './losses.ts';
 import { continues, isOtherLog, sharesNoMember } from './raft-log.ts';
 import { seemsEmpty, type Doubt, type Verdict } from './verdict.ts';
 

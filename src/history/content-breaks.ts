@@ -1,9 +1,15 @@
 /** Breaks after which the backups lack a secrets engine, or most of its data. Only a restore ends one: new entries are not the lost ones. */
-import { MAX_LISTED_ENGINES, parseEngineList, type EngineCounts } from '../archive/engine-list.ts';
+import {
+  MAX_LISTED_ENGINES,
+  parseEngineList,
+  parseLastingList,
+  type EngineCounts,
+} from '../archive/engine-list.ts';
 import type { ListedBackup } from './backup.ts';
 import type { Break } from './history.ts';
 import { comparableContents } from './earlier-releases.ts';
-import { after, restoresBefore, type Step } from './line.ts';
+import { describeLostEngine, type Measure } from './losses.ts';
+import { after, restoresBefore, type Step, type TakeOver } from './line.ts';
 import { nameOf } from '../archive/backup-names.ts';
 
 /** Less than this share of an earlier count is a loss. */
@@ -11,8 +17,8 @@ const LOST = 0.5;
 /** This share of an earlier count is about the same data. */
 const REGAINED = 0.9;
 
-const MEASURES = ['entries', 'secrets', 'versions'] as const;
-type Measure = (typeof MEASURES)[number];
+/** The one that tells people most comes first. */
+const MEASURES = ['secrets', 'versions', 'entries'] as const satisfies Measure[];
 type Engines = ReadonlyMap<string, EngineCounts>;
 
 /** One count of one engine in a backup. */
@@ -66,7 +72,7 @@ function lossOf(good: Sample, bad: Sample, what: string, more: Partial<Break> = 
   const found = {
     kind: 'EntriesLost',
     message,
-    lacks: `${good.count - bad.count} of ${good.count} ${what}`,
+    lacks: `${good.count - bad.count} of all ${good.count} ${what}`,
     lastGood,
     firstBad,
     keepsAll: false,
@@ -87,15 +93,18 @@ function compareEngines(
   for (const id of listed.keys()) if (!peaks.has(id)) peaks.set(id, new Map());
   // A full list leaves out the smallest engines.
   const most = listed.size < MAX_LISTED_ENGINES ? 0 : ([...listed.values()].at(-1)?.entries ?? 0);
-  return [...peaks].flatMap(([id, ofEngine]) =>
-    MEASURES.flatMap((measure) => {
+  return [...peaks].flatMap(([id, ofEngine]) => {
+    const all = MEASURES.flatMap((measure) => {
       const peak = ofEngine.get(measure) ?? { backup, count: 0 };
       const sample = { backup, count: listed.get(id)?.[measure] ?? Math.min(most, peak.count) };
       const isLost = sample.count < peak.count * LOST;
       if (isLost || sample.count >= peak.count) ofEngine.set(measure, sample);
       return isLost ? engineLoss({ id, measure }, peak, previous ?? peak.backup, sample) : [];
-    }),
-  );
+    });
+    // An engine that is gone has lost in every measure.
+    const distinct = Map.groupBy(all, ({ found }) => found.withData.join());
+    return [...distinct.values()].flatMap((same) => same.slice(0, 1));
+  });
 }
 
 /** After a sudden loss the backup before it has the data. After a slow one, the peak has most, and the one before has the newest. */
@@ -110,17 +119,34 @@ function engineLoss(
   // KV version 2 always stores its configuration, so it is listed as long as it exists.
   const hasVanished = countOf(good.backup, id, 'secrets') > 0 && enginesOf(bad.backup)?.has(id) === false;
   const withData = [...new Set([good.backup.key, ...(last.count > 0 ? [previous.key] : [])])];
-  const lacks = `a secrets engine with ${good.count} ${measure} (UUID ${id})`;
-  const message =
-    `${lacks} is ${hasVanished ? 'gone' : 'empty or gone'} in backup ${nameOf(bad.backup.key)}, ` +
-    `but the older ${nameOf(good.backup.key)} still has it`;
+  const lacks = describeLostEngine({
+    id,
+    kind: kindOf(good.backup, id),
+    measure,
+    had: good.count,
+    left: bad.count,
+  });
+  const [older, newer] = [good, bad].map(({ backup }) => nameOf(backup.key));
   const isListed = enginesOf(bad.backup)?.has(id) === true;
-  const more = {
-    withData,
-    engine: { id, hasVanished },
-    ...(bad.count === 0 && !isListed && { message, lacks }),
-  };
-  return lossOf(good, bad, `${measure} in the secrets engine with UUID ${id}`, more);
+  const state = hasVanished ? 'gone' : isListed ? 'empty' : 'empty or gone';
+  const message =
+    bad.count === 0
+      ? `${lacks} is ${state} in backup ${newer}, but the older ${older} still has it`
+      : `backup ${newer} lacks ${lacks}, which the older ${older} still has`;
+  const size = countOf(good.backup, id, 'entries') - countOf(bad.backup, id, 'entries');
+  return { ...lossOf(good, bad, measure, { withData, engine: { id, hasVanished }, message, lacks }), size };
+}
+
+function kindOf(backup: ListedBackup, id: string): EngineCounts['kind'] {
+  return countOf(backup, id, 'secrets') > 0 ? 'kv2' : parseLastingList(backup.contents)?.get(id)?.kind;
+}
+
+/** What is lacking of an engine, for a break that only a mark shows. */
+export function lackedOfEngine(id: string, good: ListedBackup | undefined): string {
+  const measure = good && MEASURES.find((each) => countOf(good, id, each) > 0);
+  if (good === undefined || measure === undefined) return `data of the secrets engine with UUID ${id}`;
+  const had = countOf(good, id, measure);
+  return `data of ${describeLostEngine({ id, kind: kindOf(good, id), measure, had, left: 0 })}`;
 }
 
 /** If half of all entries are gone at once, any older backup may be the good one. Where a backup does not list all engines, their number is compared. */
@@ -159,15 +185,17 @@ function enginesOf(backup: ListedBackup): Engines | undefined {
 }
 
 /**
- * Whether a later step has undone a loss that the backups show: a take-over with data from before it, or the return of a vanished engine.
+ * Whether a later step has undone a loss that the backups show: a restore of data from before it, or the return of a vanished engine.
  * This must stay true whatever is deleted later, so it is lenient. The mark of the loss is held to {@link isBack}.
  */
 export function isUndone({ found, good, at }: Loss, steps: readonly Step[]): boolean {
   const has = (backup: ListedBackup): boolean => hasDataOf(good, backup, found, LOST);
-  return steps.slice(at + 1).some(({ backup, takeOver }) => {
-    if (takeOver !== undefined && restoresBefore(takeOver, found.firstBad ?? ''))
-      return takeOver.restored === undefined || has(takeOver.restored);
-    return hasReturned(found, backup) && has(backup);
+  const bringsBack = (restore: TakeOver | undefined): boolean =>
+    restore !== undefined && restoresBefore(restore, found.firstBad ?? '');
+  const hadData = ({ restored }: TakeOver): boolean => restored === undefined || has(restored);
+  return steps.slice(at + 1).some(({ backup, takeOver, restores = [] }) => {
+    if (takeOver !== undefined && bringsBack(takeOver)) return hadData(takeOver);
+    return (hasReturned(found, backup) || restores.filter(bringsBack).some(hadData)) && has(backup);
   });
 }
 
@@ -178,14 +206,19 @@ export function isUndone({ found, good, at }: Loss, steps: readonly Step[]): boo
 export function isBack(found: Break, good: ListedBackup, later: readonly Step[]): boolean {
   const has = (backup: ListedBackup | undefined): boolean =>
     backup !== undefined && hasDataOf(good, backup, found, REGAINED);
-  return later.some(({ backup, takeOver }) => {
-    const isRestored =
-      takeOver !== undefined && restoresBefore(takeOver, found.firstBad ?? after(found.lastGood));
-    return isRestored ? has(takeOver.restored ?? backup) : hasReturned(found, backup) && has(backup);
+  const bringsBack = (restore: TakeOver): boolean =>
+    restoresBefore(restore, found.firstBad ?? after(found.lastGood));
+  return later.some(({ backup, takeOver, restores = [] }) => {
+    if (takeOver !== undefined && bringsBack(takeOver)) return has(takeOver.restored ?? backup);
+    const isRestored = restores.some(
+      (each) => each.isIntoOwnServers && bringsBack(each) && has(each.restored ?? backup),
+    );
+    return (isRestored || hasReturned(found, backup)) && has(backup);
   });
 }
 
-function hasReturned({ engine }: Break, backup: ListedBackup): boolean {
+/** Whether a backup has the engine that had vanished. Only a restore brings its UUID back. */
+export function hasReturned({ engine }: Break, backup: ListedBackup): boolean {
   return engine?.hasVanished === true && enginesOf(backup)?.has(engine.id) === true;
 }
 

@@ -37,6 +37,8 @@ export interface Break {
   readonly evidence?: string | undefined;
   /** The secrets engine that it is about. `hasVanished` if only a restore can bring that one back. */
   readonly engine?: { readonly id: string; readonly hasVanished: boolean } | undefined;
+  /** Set if only a mark shows it, whose backup has vanished. It is reported, but there is nothing to keep or to choose. */
+  readonly isGone?: boolean;
   /** Set if `lastGood` is of an earlier origin and cluster ID. Retention never deletes those, so it has nothing to hold. */
   readonly isOfPredecessor?: boolean;
 }
@@ -88,6 +90,8 @@ export interface BreakMark {
   readonly key: string;
   /** Absent in a mark of an earlier release, and in one that cannot be read. */
   readonly breaks?: readonly StoredBreak[] | undefined;
+  /** Whether the snapshot of that backup is gone. */
+  readonly isOrphan?: boolean;
 }
 
 /** What a store shows of one cluster besides its backups. */

@@ -1,6 +1,7 @@
 /** The backups that lead to one backup, and the decisions of people between them. Breaks are found along this line. */
 import { posix } from 'node:path';
 import { backupName } from './acceptance.ts';
+import { shareAddress } from './addresses.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
 import { impliesRestore, interrupts, wasTest } from './earlier-releases.ts';
 import { isAfter, restoredKey, type History, type Restore } from './history.ts';
@@ -22,6 +23,14 @@ export interface Step {
   readonly backup: ListedBackup;
   /** The last one since the step before. */
   readonly takeOver?: TakeOver | undefined;
+  /** The confirmed restores since the step before that did not take over. They excuse no loss, but may have brought lost data back. */
+  readonly restores?: readonly OtherRestore[] | undefined;
+}
+
+/** A restore that has not taken over. */
+export interface OtherRestore extends TakeOver {
+  /** Whether it was sent to the servers of the next backup. */
+  readonly isIntoOwnServers: boolean;
 }
 
 /** What a command knows besides the store. */
@@ -52,7 +61,13 @@ export function lineOf(history: History, newest: ListedBackup, view: Viewpoint):
   const parts = [view.accepted, ...stated].map((key) => ({ key, open: sinceAccepted(whole, key, stored) }));
   const { key, open } = parts.reduce((last, each) => (each.open.length < last.open.length ? each : last));
   const takeOvers = takeOversIn(open, history, { ...view, newest });
-  return { whole, accepted: key, steps: open.map((backup, at) => ({ backup, takeOver: takeOvers.get(at) })) };
+  const restores = otherRestoresIn(open, history, view);
+  const steps = open.map((backup, at) => ({
+    backup,
+    takeOver: takeOvers.get(at),
+    restores: restores.get(at),
+  }));
+  return { whole, accepted: key, steps };
 }
 
 /** The backups of an origin, after those of the origins that it succeeded. An origin that still makes backups was not succeeded. */
@@ -116,6 +131,28 @@ function takeOversIn(
   }
   // What came before the accepted backup no longer matters.
   found.delete(0);
+  return found;
+}
+
+/** The confirmed restores that did not take over, by the position of the first backup after each. */
+function otherRestoresIn(
+  open: readonly ListedBackup[],
+  { backups, restores }: History,
+  { addresses = [] }: Viewpoint,
+): Map<number, OtherRestore[]> {
+  const found = new Map<number, OtherRestore[]>();
+  for (const restore of restores) {
+    const { servers, takesOver, clusterId } = restore;
+    if (servers === undefined || takesOver === true || clusterId === undefined) continue;
+    const at = open.findLastIndex((each) => isAfter(restore, each)) + 1;
+    const key = restoredKey(backups, restore);
+    const own = [...addresses, open[at]?.source?.address ?? []].flat();
+    const restored = backups.find((each) => each.key === key);
+    found.set(at, [
+      ...(found.get(at) ?? []),
+      { key, restored, isIntoOwnServers: shareAddress(servers, own) },
+    ]);
+  }
   return found;
 }
 

@@ -1,10 +1,13 @@
 /** What retention keeps beyond its limits: for open breaks, restores, missing snapshots, and servers that may be a clone. */
+import type { ReportedLoss } from '../api/losses.ts';
 import { backupName, isAccepted } from './acceptance.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
 import { byScope, openRestores, restoredKey, type Break, type History } from './history.ts';
 import { findBreaks } from './breaks.ts';
 import type { Line, Viewpoint } from './line.ts';
+import { listLosses } from './losses.ts';
 import type { Rule, Assessment } from './retention-reasons.ts';
+import { nameOf } from '../archive/backup-names.ts';
 import { manifestKey } from '../archive/keys.ts';
 import { acceptanceIn, isFirstHand } from './order.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
@@ -19,6 +22,8 @@ export interface Hold {
   readonly lastGood?: string;
   /** The newest backup. Accepting it accepts all earlier losses. */
   readonly key: string;
+  /** All that this gives up. */
+  readonly losses: ReportedLoss[];
 }
 
 /**
@@ -40,25 +45,35 @@ export function holdingBreaks(
   const breaks = views
     .flatMap((each) => findBreaks(each, newest, view))
     .filter(({ isOfPredecessor }) => isOfPredecessor !== true);
-  return [...new Map(breaks.map((each) => [each.message, each])).values()].sort(byScope);
+  return [...new Map(breaks.map((each) => [each.message + each.lacks, each])).values()].sort(byScope);
 }
 
-/** The first of these breaks as reports name it, with the number of the others. */
-export function holdOf(breaks: readonly Break[], { key }: ListedBackup): Hold | undefined {
+/**
+ * The first of these breaks as reports name it, with a list of all.
+ * @param further what else an acceptance ends
+ */
+export function holdOf(
+  breaks: readonly Break[],
+  newest: ListedBackup,
+  further: readonly ReportedLoss[] = [],
+): Hold | undefined {
   const [first] = breaks;
   if (first === undefined) return undefined;
-  const { kind, message, lastGood } = first;
-  const others = new Set(breaks.map((each) => each.lastGood)).size - 1;
+  const { kind, message, lastGood, isGone } = first;
+  const losses = [...listLosses(breaks, newest), ...further];
+  const more = losses.length > 1 ? `. Accepting gives up ${losses.length - 1} more` : '';
   const reason = kind === 'OtherServers' || kind === 'SharedFolder' ? 'OtherCluster' : kind;
-  return {
-    reason,
-    message:
-      others === 0
-        ? message
-        : `${message}. ${others} more backup(s) have data that the newest lacks: see list`,
-    lastGood,
-    key,
-  };
+  return { reason, message: message + more, ...(isGone !== true && { lastGood }), key: newest.key, losses };
+}
+
+/** What accepting ends of an earlier cluster with this name, unless a break says that already. */
+export function lossOfPredecessors(
+  earlier: readonly ListedBackup[],
+  breaks: readonly Break[],
+): ReportedLoss[] {
+  const isTold = breaks.some(({ kind }) => kind === 'OtherCluster');
+  if (earlier.length === 0 || isTold) return [];
+  return [{ what: `the data of an earlier cluster with this name, whose ${earlier.length} backup(s) stay` }];
 }
 
 /**
@@ -171,7 +186,11 @@ export function assessLeftovers(
 }
 
 /** The report of missing snapshots; undefined if there are none. It ends when they are back, or a later backup is accepted. */
-export function holdOfMissing(missing: readonly string[], { key }: ListedBackup): Hold | undefined {
+export function holdOfMissing(
+  missing: readonly string[],
+  { key }: ListedBackup,
+  further: readonly ReportedLoss[],
+): Hold | undefined {
   const last = missing.toSorted().at(-1);
   if (last === undefined) return undefined;
   const others = missing.length > 1 ? `, like those of ${missing.length - 1} more` : '';
@@ -179,6 +198,10 @@ export function holdOfMissing(missing: readonly string[], { key }: ListedBackup)
     reason: 'SnapshotsMissing',
     message: `${last}: its snapshot is missing${others}, although retention keeps it`,
     key,
+    losses: [
+      { what: `${missing.length} backup(s) up to ${nameOf(last)}, whose snapshots are missing` },
+      ...further,
+    ],
   };
 }
 

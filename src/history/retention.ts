@@ -1,7 +1,9 @@
 import { byKey } from '../base/paths.ts';
+import { manifestKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
 import type { Break, History, Past } from './history.ts';
+import { predecessorsOn } from './identity-breaks.ts';
 import { lineOf, type Line } from './line.ts';
 import { inOrder, type StoredTimes } from './order.ts';
 import {
@@ -14,6 +16,7 @@ import {
   holdOfMissing,
   isFirstOfNewServers,
   lastOfOtherServers,
+  lossOfPredecessors,
   type Hold,
   type Leftover,
 } from './retention-holds.ts';
@@ -131,12 +134,13 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     ...(ageInMonths && { ageInMonths }),
     ...planOf(hasLimit(policy) ? addSafeguards(assessed, judged, stored, policy) : assessed),
   };
-  const held = holdOf(breaks, newest);
+  const further = lossOfPredecessors(predecessorsOn(line, newest), breaks);
+  const ofMissing = holdOfMissing(missing, newest, further);
+  const held = holdOf(breaks, newest, ofMissing?.losses ?? further);
   if (held !== undefined) {
     const withLostData = [...new Set(breaks.flatMap(({ withData }) => withData))];
     return { held, breaks, holdsAll: breaks.some(({ keepsAll }) => keepsAll), withLostData, ...plan };
   }
-  const ofMissing = holdOfMissing(missing, newest);
   return ofMissing === undefined ? plan : { held: ofMissing, holdsAll: false, ...plan };
 }
 
@@ -247,6 +251,11 @@ function addSafeguards(
     ['Verified', (key) => key === newest.key],
     ['LostData', (key) => withData.has(key)],
     ['ShowsLoss', (key) => breaks.some(({ evidence }) => evidence === key)],
+    // The mark of a backup that has vanished would go with its manifest.
+    [
+      'ShowsLoss',
+      (key) => breaks.some(({ isGone, lastGood }) => isGone === true && manifestKey(lastGood) === key),
+    ],
     ['OtherServer', (key) => ofOtherServers.has(key)],
     ['NewServers', (key) => hasNewServers && unwanted.has(key)],
     ...rulesOfRestores(history, good, [...history.backups, ...(stored.archived ?? [])]),

@@ -27,6 +27,8 @@ export interface Doubt {
   readonly isReplaced?: boolean;
   /** For people. It names both backups. */
   readonly message: string;
+  /** ID of the secrets engine that it is about. */
+  readonly engine?: string | undefined;
 }
 
 /** A search for the latest backup. */
@@ -61,14 +63,15 @@ export function judge(history: History, query: LatestQuery): Verdict {
   const chosen = isChosenLater(history, latest, query) ? { ...query, accepted: latest.key } : query;
   const breaks = findBreaks(past, withoutLegacyCounts(latest), chosen);
   const line = lineOf({ ...history, backups }, latest, chosen);
-  const against = breaks.filter((each) => !isRestoredSince(history, each, latest));
+  const against = breaks.filter((each) => each.isGone !== true && !isRestoredSince(history, each, latest));
   const restores = restoresAgainst(history, latest, query);
   const doubts = [
     ...doubtsOfRestores(history, latest, restores),
-    ...against.map(({ kind, message, lastGood, firstBad }) => ({
+    ...against.map(({ kind, message, lastGood, firstBad, engine }) => ({
       reason: kind,
       alternative: lastGood === latest.key ? firstBad : lastGood,
       message,
+      ...(engine && { engine: engine.id }),
     })),
     ...doubtsOfOrigins({ ...history, backups }, latest, chosen),
   ];
@@ -99,11 +102,19 @@ export function seemsEmpty({ contents }: ListedBackup): boolean {
   return engines !== undefined && engines.size <= 1 && engines.values().every(({ secrets }) => secrets === 0);
 }
 
-/** The messages of a verdict's doubts, without the one that a message about its predecessors replaces. */
-export function messagesBesidesPredecessors({ doubts, predecessors }: Verdict): string[] {
+/** The messages of a verdict's doubts, without the one that a message about its predecessors replaces. Lost engines share one. */
+export function messagesBesidesPredecessors({
+  doubts,
+  predecessors,
+}: Pick<Verdict, 'doubts' | 'predecessors'>): string[] {
+  const [first, ...others] = doubts.filter(({ engine }) => engine !== undefined);
+  const count = new Set(doubts.flatMap(({ engine }) => engine ?? [])).size - 1;
+  const more = count > 0 ? `. ${count} more secrets engine(s) have lost data: see list` : '';
   return doubts
-    .filter(({ reason }) => reason !== 'OtherCluster' || predecessors.length === 0)
-    .map(({ message }) => message);
+    .filter(
+      (doubt) => !others.includes(doubt) && (doubt.reason !== 'OtherCluster' || predecessors.length === 0),
+    )
+    .map((doubt) => (doubt === first ? doubt.message + more : doubt.message));
 }
 
 /** With `before`: whether a person has since accepted the servers of this backup. It is then no empty successor and no clone. */

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
 import { shortId } from '../../archive/short-id.ts';
+import type { Hold } from '../../history/retention-holds.ts';
 import { backup } from '../testing/backups.ts';
 import { explainHold } from './explain-hold.ts';
 
@@ -11,7 +12,8 @@ const held = {
   message: 'new.snap: has 1 entry',
   key: 'new.snap',
   lastGood: 'good.snap',
-} as const;
+  losses: [{ what: 'the entry', backup: 'good.snap' }],
+} satisfies Hold;
 
 test.each<[string, Settings, string]>([
   [
@@ -38,7 +40,7 @@ test('a hold names the good backup, and whether others are deleted', () => {
 test('a good backup in the folder of another cluster keeps its full name, since its ID is not found here', () => {
   const { key } = backup(0);
   const lastGood = `elsewhere/${backup(1000).key}`;
-  const text = explain({ ...held, key, lastGood }, {});
+  const text = explain({ ...held, key, lastGood, losses: [{ what: 'it', backup: lastGood }] }, {});
   expect(text).toContain(`recover it from ${lastGood}`);
   expect(text).toContain(`compare ${lastGood} ${shortId(key)}`);
 });
@@ -55,7 +57,12 @@ test('a key that accepts something else is named', () => {
 
 test('a hold gives the command that shows the loss, with IDs and only the flags that compare takes', () => {
   const [lastGood, key] = [backup(1).key, backup(0).key];
-  const text = explain({ ...held, key, lastGood }, {}, true, { bucket: 'b', maxCount: '2' });
+  const text = explain(
+    { ...held, key, lastGood, losses: [{ what: 'it', backup: shortId(lastGood) }] },
+    {},
+    true,
+    { bucket: 'b', maxCount: '2' },
+  );
   expect(text).toContain(
     `backup-executor compare ${shortId(lastGood)} ${shortId(key)} --bucket=b --seal-file=FILE`,
   );

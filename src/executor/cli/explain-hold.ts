@@ -1,6 +1,7 @@
+import { backupsWithLostData, describeLosses } from '../../api/losses.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { shellWord } from '../../base/shell.ts';
-import { joinWords, paragraph, toned, type Words } from '../../base/words.ts';
+import { joinWords, paragraph, toned, words, type Words } from '../../base/words.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import type { Hold } from '../../history/retention-holds.ts';
 import type { GivenFlags } from '../config/settings.ts';
@@ -8,50 +9,74 @@ import { flagsAmong, flagWords } from './command-words.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS } from './command.ts';
 
 /** The flags that lead `compare` to the same backups. */
-const OF_BACKUPS: readonly string[] = ['config', ...STORE_SETTINGS, ...LOCATION_SETTINGS];
+const OF_BACKUPS: readonly string[] = ['config', 'sealFile', ...STORE_SETTINGS, ...LOCATION_SETTINGS];
 
 /**
- * Explains why retention is held, and how to accept the loss in the environment of this run.
+ * Explains why retention is held, all that accepting gives up, and how to accept in the environment of this run.
  * @param holdsAll whether all backups are kept, and not just those with the lost data
  * @param flags those that name the store with these backups
  */
 export function explainHold(hold: Hold, settings: Settings, holdsAll = true, flags: GivenFlags = {}): Words {
-  const { message, key, lastGood } = hold;
-  const { acceptedBackup, jobName } = settings;
-  const how = howToAccept(key, settings);
+  const { reason, message, key } = hold;
+  const { acceptedBackup } = settings;
+  const isMissing = reason === 'SnapshotsMissing';
   const kept = holdsAll
     ? 'no backup is deleted, since an older one may be the good one.'
     : 'the last backup with lost data is kept beyond the limits.';
-  const steps =
-    lastGood === undefined
-      ? [
-          'Backups are missing: something else than retention has deleted them.',
-          paragraph('  ', message),
-          '  If the bucket keeps versions, --as-of reads them',
-          `  If they are no longer needed, ${how}`,
-        ]
-      : [
-          joinWords([toned('warning', 'Retention is held:'), kept], ' '),
-          paragraph('  ', message),
-          ...(jobName === undefined
-            ? [`  To see what differs: ${compareCommand(lastGood, key, flags)}`]
-            : []),
-          `  If data is missing, restore or recover it from ${nameOf(lastGood, key)}`,
-          `  If the newest backup is right, ${how}`,
-          '  Retention then deletes all older backups that exceed its limits.',
-        ];
-  if (acceptedBackup !== undefined)
-    steps.push(`  ${SETTINGS.acceptedBackup.flag} is ${acceptedBackup} now, which does not cover this.`);
-  return joinWords(steps, '\n');
+  const heading = isMissing
+    ? 'Backups are missing: something else than retention has deleted them.'
+    : joinWords([toned('warning', 'Retention is held:'), kept], ' ');
+  const uncovered = `  ${SETTINGS.acceptedBackup.flag} is ${acceptedBackup ?? ''} now, which does not cover this.`;
+  return joinWords(
+    [
+      heading,
+      paragraph('  ', message),
+      listGivenUp(hold, settings, flags),
+      `  ${howToGetBack(hold)}`,
+      `  If you need none of that, ${howToAccept(key, settings)}`,
+      ...(isMissing ? [] : ['  Retention then deletes all older backups that exceed its limits.']),
+      ...(acceptedBackup === undefined ? [] : [uncovered]),
+    ],
+    '\n',
+  );
 }
 
-function compareCommand(older: string, newer: string, flags: GivenFlags): string {
-  const names = [older, newer].map((key) => shellWord(nameOf(key, newer)));
+/** The lines of all that accepting a backup gives up, with the commands that name the paths. */
+export function listGivenUp(hold: Hold, settings: Settings, flags: GivenFlags): Words {
+  const losses = describeLosses(hold, (older) => compareCommand(older, hold.key, settings, flags));
+  return words`  Accepting backup ${nameOf(hold.key)} gives up:\n${losses}`;
+}
+
+/** Of other servers, the older backup may be the wrong one, so none is recommended. */
+function howToGetBack({ reason, lastGood, key, losses }: Hold): string {
+  if (reason === 'SnapshotsMissing' || lastGood === undefined)
+    return 'If the bucket keeps versions, --as-of reads them';
+  if (reason !== 'EntriesLost') return 'list shows the backups to choose from, with their times and servers';
+  const isOne = backupsWithLostData({ losses }).length <= 1;
+  return `If data is missing, restore or recover it from ${isOne ? nameOf(lastGood, key) : 'the last backup with it'}`;
+}
+
+/**
+ * The command that names the paths in which an older backup differs from the newest.
+ * @param older its ID or name
+ */
+export function compareCommand(older: string, newest: string, settings: Settings, flags: GivenFlags): string {
+  const { jobName, sealFile, namespace = 'default', cluster = '' } = settings;
+  const names = [older, nameOf(newest)].map(shellWord);
+  if (jobName !== undefined)
+    return [
+      'kubectl openbao compare',
+      ...names,
+      ...[cluster, `--namespace=${namespace}`].map(shellWord),
+    ].join(' ');
+  const given = flagsAmong(flags, OF_BACKUPS);
+  const isSealKnown =
+    sealFile !== undefined && (flags.sealFile !== undefined || given.config === settings.config);
   return [
     'backup-executor compare',
     ...names,
-    ...flagWords(flagsAmong(flags, OF_BACKUPS)),
-    '--seal-file=FILE',
+    ...flagWords(given),
+    ...(isSealKnown ? [] : ['--seal-file=FILE']),
   ].join(' ');
 }
 

@@ -3,6 +3,7 @@ import { judge } from '../../history/verdict.ts';
 import { backupListing } from '../../api/backup-rows.ts';
 import { shortId } from '../../archive/short-id.ts';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
+import { holdIn } from '../repository/inventory.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { listNotes, listRows } from './list-rows.ts';
 
@@ -12,9 +13,8 @@ async function list(store: MemoryStore, accepted?: string): Promise<string> {
   const catalogue = await repositoryIn(store).list(new AbortController().signal);
   const viewer = { now: NOW, accepted };
   const verdict = judge(catalogue, viewer);
-  return [backupListing(listRows(catalogue, viewer, verdict)), ...listNotes(catalogue, viewer, verdict)].join(
-    '\n',
-  );
+  const notes = [...listNotes(catalogue, viewer, verdict), holdIn(verdict)?.message ?? ''];
+  return [backupListing(listRows(catalogue, viewer, verdict)), ...notes].join('\n');
 }
 
 test('a backup with lost data is marked until the loss is accepted', async () => {

@@ -9,7 +9,8 @@ import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue, Unusable } from '../repository/catalogue.ts';
 import { findMisdated, isFuture, misdatedMessage } from '../../history/latest.ts';
 import { offerToAccept, unusablePredecessorNote } from '../repository/predecessor.ts';
-import { messagesBesidesPredecessors, type Verdict, type LatestQuery } from '../../history/verdict.ts';
+import { BREAK_KINDS } from '../../history/history.ts';
+import type { Verdict, LatestQuery } from '../../history/verdict.ts';
 import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
 
 const MARKS: Readonly<Record<Unusable['reason'], string>> = {
@@ -106,8 +107,11 @@ function notesOnLatest(catalogue: Catalogue, viewer: LatestQuery, verdict: Verdi
   );
   return [
     misdated && misdatedMessage(latest, misdated),
-    ...messagesBesidesPredecessors(verdict),
-    unusablePredecessorNote(catalogue, latest, viewer.accepted),
+    // The explanation of the hold has the breaks.
+    ...verdict.doubts
+      .filter(({ reason }) => !BREAK_KINDS.some((kind) => kind === reason))
+      .map(({ message }) => message),
+    unusablePredecessorNote(catalogue, latest, viewer.accepted, verdict.breaks),
     predecessors.length > 0 ? ofPredecessors : undefined,
   ].filter((note) => note !== undefined);
 }

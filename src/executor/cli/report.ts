@@ -1,3 +1,4 @@
+import { firstLosses } from '../../api/losses.ts';
 import type { ExecutorReport, ReportedResult } from '../../api/report.ts';
 import type { Failure } from '../../base/failure.ts';
 import { KUBERNETES, renderAll } from '../../base/words.ts';
@@ -49,7 +50,7 @@ const TEXT_LIMITS = [1_000, 600, 400, 200, 80] as const;
 
 /**
  * The report as one line of JSON for a termination message. What matters least is dropped first: fields for people, then the
- * older entries of `recent`, then candidates, then the ends of messages. `cut` is set if more than text is missing.
+ * older entries of `recent`, then candidates and losses, then the ends of messages. `cut` is set if more than text is missing.
  */
 export function fitReport(report: ExecutorReport): string {
   const whole = withTextLimit(report, TEXT_LIMITS[0]);
@@ -77,8 +78,11 @@ function shrink(report: ExecutorReport): ExecutorReport | undefined {
   const fewer =
     recent?.map((_backup, dropped) => ({ ...report, recent: recent.slice(0, recent.length - dropped) })) ??
     [];
-  const fewerCandidates = withFewerCandidates(fewer.at(-1) ?? report);
-  const least = fewerCandidates.at(-1) ?? fewer.at(-1) ?? report;
+  const cut = [withFewerCandidates, withFewerLosses].reduce<ExecutorReport[]>(
+    (versions, cutFurther) => [...versions, ...cutFurther(versions.at(-1) ?? report)],
+    fewer,
+  );
+  const least = cut.at(-1) ?? report;
   const shorter = TEXT_LIMITS.map((limit) => withTextLimit(least, limit));
   const shortest = shorter.at(-1) ?? least;
   const without = ESSENTIAL.map((_name, index): ExecutorReport => ({
@@ -88,7 +92,7 @@ function shrink(report: ExecutorReport): ExecutorReport | undefined {
   // After a backup, the first entry of `recent` only repeats it.
   const withoutRecent = report.backup === undefined ? [] : without.slice(0, 1);
   return (
-    [...fewer, ...fewerCandidates, ...shorter, ...withoutRecent].find(fits) ??
+    [...cut, ...shorter, ...withoutRecent].find(fits) ??
     [...withoutRecent, shortest, ...without].find((each) => sizeOf(each) <= MAX_REPORT_WITH_LONG_KEYS)
   );
 }
@@ -104,6 +108,18 @@ function withFewerCandidates(whole: ExecutorReport): ExecutorReport[] {
     verdict: { ...verdict, candidates: candidates.slice(0, -at - 1), moreCandidates: at + 1 },
   }));
   return [report, ...cut];
+}
+
+/** More losses never fit. */
+const MAX_LOSSES = 20;
+
+/** The report with one loss less each time, down to one. They matter more than `recent`, which only repeats the backup by then. */
+function withFewerLosses(whole: ExecutorReport): ExecutorReport[] {
+  const { held, backup, recent } = whole;
+  if (held?.losses === undefined) return [];
+  const report = { ...whole, recent: backup === undefined ? recent : undefined };
+  const count = Math.min(held.losses.length, MAX_LOSSES);
+  return Array.from({ length: count }, (_none, at) => ({ ...report, held: firstLosses(held, count - at) }));
 }
 
 function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {

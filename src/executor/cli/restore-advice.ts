@@ -3,7 +3,7 @@ import { SETTINGS } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { RestorePlan } from '../operations/restore/plan.ts';
-import type { Doubt } from '../../history/verdict.ts';
+import { messagesBesidesPredecessors, type Doubt } from '../../history/verdict.ts';
 import type { CommandInput } from './command.ts';
 import { flagWords, nameIn } from './command-words.ts';
 
@@ -18,10 +18,9 @@ function wayOut({ reason }: Doubt): string {
 
 /** Why `restore` does not take the latest backup. The candidates follow it. */
 export function refuseLatest(doubts: readonly Doubt[]): Failure {
-  const [first, ...others] = doubts;
-  const more = others.length === 0 ? '' : ` (and ${others.length} more, below)`;
-  return new Failure('config', `nothing was restored: ${first?.message ?? ''}${more}`, {
-    hint: [...new Set(doubts.map(wayOut))].join('\n'),
+  const [first = '', ...others] = messagesBesidesPredecessors({ doubts, predecessors: [] });
+  return new Failure('config', `nothing was restored: ${first}`, {
+    hint: [...others.map((message) => `Also, ${message}.`), ...new Set(doubts.map(wayOut))].join('\n'),
   });
 }
 

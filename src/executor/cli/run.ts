@@ -170,7 +170,7 @@ async function withKeys(command: Command, input: CommandInput): Promise<Settings
 
 async function reportToUrls(
   command: Command,
-  { options, process: { env } }: RunInput,
+  { flags, options, process: { env } }: RunInput,
   {
     run,
     report,
@@ -189,6 +189,7 @@ async function reportToUrls(
   const lines = await notify(notifies, {
     report,
     settings,
+    flags: run.to === undefined ? flags : { config: run.to },
     env,
     scheduled,
     isOfOlder,

@@ -11,7 +11,7 @@ import { planRefusal } from './refusals.ts';
 import type { CheckedPlan } from './plan.ts';
 import { words } from '../../base/words.ts';
 import { isAfter, timeOfRestore, type StoredBreak } from '../../history/history.ts';
-import { ignoreRefusal } from '../repository/small-objects.ts';
+import { storeAcceptance } from '../repository/acceptances.ts';
 
 /**
  * Stores what the plan has found, and carries out the deletions of a plan, several at a time. If one fails, the others still happen.
@@ -72,9 +72,13 @@ async function isNewlyRestored(
 async function deleteChecked(
   repository: Repository,
   { key, newer }: Deletion,
-  { verified, plan: { withLostData = [] } }: CheckedPlan,
+  checked: CheckedPlan,
   signal: AbortSignal,
 ): Promise<boolean> {
+  const {
+    verified,
+    plan: { withLostData = [] },
+  } = checked;
   if (newer === undefined) return deleteLeftover(repository, snapshotKeyOf(key), signal);
   for (const backup of new Set([newer, verified ?? newer, ...withLostData])) {
     const gone = await missingPartOf(repository, backup, signal);
@@ -85,8 +89,21 @@ async function deleteChecked(
       `${key} was kept: ${gone}, which ${backup === newer ? 'is newer' : 'replaces it'}, is gone`,
     );
   }
+  await removeMark(repository, checked, key, signal);
   await repository.delete(key, signal);
   return true;
+}
+
+/** The mark of a break that has ended goes before its backup: left alone by a run that is killed, it would be reported as a loss. */
+async function removeMark(
+  repository: Repository,
+  { catalogue, released }: CheckedPlan,
+  key: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const mark = { key, kind: 'keep' } as const;
+  if (catalogue.sidecars.has(sidecarKey(mark)) && !released.includes(key))
+    await repository.removeSidecar(mark, signal);
 }
 
 async function deleteLeftover(repository: Repository, key: string, signal: AbortSignal): Promise<boolean> {
@@ -143,9 +160,7 @@ async function storeFindings(
 ): Promise<void> {
   const { plan, catalogue, accepted, released, recounted } = checked;
   if (accepted !== undefined && !catalogue.records.includes(acceptedKey(accepted.key)))
-    await repository
-      .add(acceptedKey(accepted.key), JSON.stringify({ origin: accepted.origin }), signal)
-      .catch(ignoreRefusal);
+    await storeAcceptance(repository, accepted, signal);
   for (const key of plan.withLostData ?? []) {
     const mark = { key, kind: 'keep' } as const;
     if (catalogue.sidecars.has(sidecarKey(mark)) || !catalogue.modified.has(key)) continue;

@@ -4,6 +4,7 @@ import {
   requireDescribed,
   type BackupManifest,
 } from '../../archive/manifest.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
 import { isLegacy, canBeRecounted } from '../../history/earlier-releases.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../history/retention.ts';
 import { newlyAccepted } from '../../history/line.ts';
@@ -134,7 +135,16 @@ function releasedBy(plan: RetentionPlan, { catalogue, made }: Planning): string[
   // A run that has overtaken this one may have marked its backup.
   const isOlder = ({ origin, started }: BackupManifest): boolean =>
     origin === made.origin && started < made.started;
-  return catalogue.backups.filter((each) => marked.has(each.key) && isOlder(each)).map(({ key }) => key);
+  const open = new Set(plan.breaks?.map(({ lastGood }) => lastGood));
+  const orphans = catalogue.marks.filter(
+    ({ key, isOrphan }) =>
+      isOrphan === true &&
+      !open.has(key) &&
+      key < made.key &&
+      parseObjectKey(key)?.clusterId === parseObjectKey(made.key)?.clusterId,
+  );
+  const listed = catalogue.backups.filter((each) => marked.has(each.key) && isOlder(each));
+  return [...listed, ...orphans].map(({ key }) => key);
 }
 
 function newestOfOrigin(

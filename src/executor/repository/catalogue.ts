@@ -252,10 +252,9 @@ async function readPast(listing: Listing, backups: readonly ListedBackup[], json
   const listed = new Map(backups.map((backup) => [backup.key, backup]));
   await forEachConcurrently(new Set([...listing.sidecars].map(snapshotKeyOf)), async (key) => {
     earlier.push({ ...(await marksOf(key, listing, read)), backup: listed.get(key) });
-    const keep = listing.objects.has(key)
-      ? await read(sidecarKey({ key, kind: 'keep' }), keepSchema)
-      : undefined;
-    if (keep !== undefined) marks.push({ key, ...keep.content });
+    const keep = await read(sidecarKey({ key, kind: 'keep' }), keepSchema);
+    if (keep !== undefined)
+      marks.push({ key, ...keep.content, ...(!listing.objects.has(key) && { isOrphan: true }) });
   });
   const restores = addRestoresOfMarks(recorded, earlier).sort(
     (a, b) => timeOfRestore(a) - timeOfRestore(b) || (a.record < b.record ? -1 : 1),

@@ -1,11 +1,11 @@
-import type { Inventory, ReportedBackup, ReportedHold } from '../../api/report.ts';
+import type { Inventory, ReportedBackup } from '../../api/report.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
 import type { Catalogue } from './catalogue.ts';
 import type { Changes } from './changes.ts';
 import { newestBackup } from '../../history/latest.ts';
 import { predecessorsOn } from '../../history/identity-breaks.ts';
 import { lineOf } from '../../history/line.ts';
-import { holdOf } from '../../history/retention-holds.ts';
+import { holdOf, lossOfPredecessors, type Hold } from '../../history/retention-holds.ts';
 import { judge, type LatestQuery, type Verdict } from '../../history/verdict.ts';
 import { summarizePredecessors } from './predecessor.ts';
 import { findUnusable } from './unusable.ts';
@@ -51,9 +51,15 @@ export function summarizeBackups(
   };
 }
 
+/** The hold that the breaks of a verdict cause; undefined if there are none, or only those of a predecessor. */
+export function holdIn({ latest, breaks, predecessors }: Verdict): Hold | undefined {
+  const holding = breaks.filter(({ isOfPredecessor }) => isOfPredecessor !== true);
+  return latest && holdOf(holding, latest, lossOfPredecessors(predecessors, holding));
+}
+
 /** A lost engine that a listing shows, unless a restore of another backup has followed. A new cluster knows it from no run of its own. */
-export function listedHold({ latest, doubts, breaks }: Verdict): ReportedHold | undefined {
-  return latest && doubts[0]?.reason === 'EntriesLost' ? holdOf(breaks, latest) : undefined;
+export function listedHold(verdict: Verdict): Hold | undefined {
+  return verdict.doubts[0]?.reason === 'EntriesLost' ? holdIn(verdict) : undefined;
 }
 
 /** Backups that a report names. A termination message may have room for fewer. */

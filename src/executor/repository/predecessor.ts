@@ -1,8 +1,10 @@
 /** Backups of an earlier cluster with the same name, for reports and for people. */
+import { firstLosses, lossesInOneLine } from '../../api/losses.ts';
 import type { Inventory } from '../../api/report.ts';
 import { acceptsBackup, backupName } from '../../history/acceptance.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { byFinish, latestBackup, newestBackup } from '../../history/latest.ts';
+import { listLosses } from '../../history/losses.ts';
 import { mayBeAccepted, type LatestQuery, type Verdict } from '../../history/verdict.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
@@ -70,25 +72,46 @@ export function unusablePredecessorNote(
   history: Known,
   latest: ListedBackup,
   accepted: string | undefined,
+  breaks: Verdict['breaks'],
 ): Words | undefined {
   const found = unusablePredecessor(history, latest, accepted);
   if (found === undefined) return undefined;
   return sentences(
     words`backup ${nameOf(latest.key)} may lack the data of an earlier cluster with this name, whose backups cannot be used: ${found.failure.words}.`,
-    offerToAccept({ latest, doubts: [] }, 'that data'),
+    offerToAccept({ latest, doubts: [], breaks }, 'that data'),
   );
 }
+
+/** Why a backup beside those of an earlier cluster needs a person, in its output and in its notification. */
+export function predecessorAlarm({ newest }: NonNullable<Inventory['predecessor']>): string {
+  return `it may be empty by mistake: ${newest} is of an earlier cluster with this name`;
+}
+
+/** Losses that an offer in a sentence names. */
+const NAMED_LOSSES = 5;
 
 /**
  * How to give up the data of an earlier cluster; undefined unless {@link mayBeAccepted}. It has the full name of the backup: the
  * operator compares the annotation with names, and a setting outlasts the backup that an ID is looked up by.
  * @param data what the sentence calls that data
  */
-export function offerToAccept(verdict: Pick<Verdict, 'latest' | 'doubts'>, data: string): Words | undefined {
-  if (verdict.latest === undefined || !mayBeAccepted(verdict)) return undefined;
+export function offerToAccept(
+  verdict: Pick<Verdict, 'latest' | 'doubts' | 'breaks'>,
+  data: string,
+): Words | undefined {
+  const { latest, breaks } = verdict;
+  if (latest === undefined || !mayBeAccepted(verdict)) return undefined;
   const setting = byPlace({
     kubernetes: 'the annotation openbao.org/accepted-backup of the OpenBaoCluster',
     machine: flag('accepted-backup'),
   });
-  return words`If ${data} is no longer needed, set ${setting} to ${verdict.latest.key}.`;
+  const losses = listLosses(
+    breaks.filter(({ kind }) => kind !== 'OtherCluster'),
+    latest,
+  );
+  const also =
+    losses.length === 0
+      ? ''
+      : ` That also gives up: ${lossesInOneLine(firstLosses({ losses }, NAMED_LOSSES))}.`;
+  return words`If ${data} is no longer needed, set ${setting} to ${latest.key}.${also}`;
 }

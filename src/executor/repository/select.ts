@@ -210,13 +210,18 @@ function selectLatest(
     const failure = new Failure('config', misdatedMessage(found.manifest, misdated), { hint });
     throw new LatestRefused(failure, verdict, true);
   }
-  warnOfOthers(history, found, selector);
+  warnOfOthers(history, found, judged, selector);
   return { ...found, doubts, verdict };
 }
 
-function warnOfOthers(history: Catalogue, found: Candidate, selector: BackupSelector): void {
+function warnOfOthers(
+  history: Catalogue,
+  found: Candidate,
+  { breaks }: Verdict,
+  selector: BackupSelector,
+): void {
   const { now, warn = () => undefined } = selector;
-  const note = unusablePredecessorNote(history, found.manifest, selector.accepted);
+  const note = unusablePredecessorNote(history, found.manifest, selector.accepted, breaks);
   if (note !== undefined) warn(note);
   for (const each of newerUnusable(history, found.manifest, selector)) {
     if (mayBeRunning(each, now))
@@ -250,7 +255,7 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
 /** A cluster that was created again makes backups of its empty data before the old data is restored. No command takes those in silence. */
 function undecided(
   history: Catalogue,
-  { latest, predecessors, doubts }: Verdict,
+  { latest, predecessors, doubts, breaks }: Verdict,
   selector: BackupSelector,
 ): Failure | undefined {
   const earlier = latestOfEach(predecessors, selector);
@@ -263,7 +268,7 @@ function undecided(
   }
   const restored = doubts.find(({ reason }) => reason === 'Restored');
   if (restored !== undefined) selector.warn?.(restored.message);
-  const hint = sentences(NAME_ONE, offerToAccept({ latest, doubts }, 'the earlier data'));
+  const hint = sentences(NAME_ONE, offerToAccept({ latest, doubts, breaks }, 'the earlier data'));
   return new Failure('config', message, { hint });
 }
 

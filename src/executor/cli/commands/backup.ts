@@ -1,7 +1,7 @@
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
-import { joinWords, note, sentences, toned, words, type Words } from '../../../base/words.ts';
+import { joinWords, note, sentences, toned, warning, words, type Words } from '../../../base/words.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, type SnapshotLimits } from '../../../openbao/snapshot.ts';
 import { shortId } from '../../../archive/short-id.ts';
@@ -10,10 +10,12 @@ import { locationOf, openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
+import type { GivenFlags } from '../../config/settings.ts';
 import { runMaintenance, type MaintenanceResult } from '../../maintenance/maintenance.ts';
 import { makeBackup, type BackupResult } from '../../operations/backup/backup.ts';
 import { rootKeyFailure } from '../../operations/check/root-key.ts';
 import { summaryOf } from '../../repository/inventory.ts';
+import { predecessorAlarm } from '../../repository/predecessor.ts';
 import {
   LOCATION_SETTINGS,
   SERVER_SETTINGS,
@@ -103,10 +105,7 @@ export const backupCommand: Command = {
     const notes = [made.warning, rootKeyNote(made), uploadNote, ...done.notes].filter(
       (each) => each !== undefined,
     );
-    const remarks = [
-      ...notes.map((each) => note(each, '  ')),
-      ...(done.held === undefined ? [] : [explainHold(done.held, settings, done.holdsAll, flags)]),
-    ];
+    const remarks = [...notes.map((each) => note(each, '  ')), ...alarmsOf(done, settings, flags)];
     return {
       data: dataOf(made, { ...done, notes }),
       text: textOf(made, done, remarks, isTerminal),
@@ -115,6 +114,18 @@ export const backupCommand: Command = {
     };
   },
 };
+
+/** What calls the URL for failures although the backup was made. */
+function alarmsOf(
+  { held, holdsAll, inventory }: MaintenanceResult,
+  settings: Settings,
+  flags: GivenFlags | undefined,
+): Words[] {
+  if (held !== undefined) return [explainHold(held, settings, holdsAll, flags)];
+  if (inventory?.predecessor === undefined) return [];
+  const next = 'list shows the backups to choose from, and how to accept this one.';
+  return [warning(`${predecessorAlarm(inventory.predecessor)}. ${next}`)];
+}
 
 function rootKeyNote({ manifest }: BackupResult): Words | undefined {
   const failure = rootKeyFailure(manifest);

@@ -1,4 +1,5 @@
-import { judge } from '../../../history/verdict.ts';
+import type { RetentionPlan } from '../../../history/retention.ts';
+import { judge, mayBeAccepted, type Verdict } from '../../../history/verdict.ts';
 import { backupListing } from '../../../api/backup-rows.ts';
 import type { Choice } from '../../../api/candidates.ts';
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
@@ -12,13 +13,14 @@ import { previewPlan } from '../../maintenance/plan.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { describeForeignSnapshots, describeOtherClusters } from '../../repository/foreign-snapshots.ts';
-import { listedHold, newestOf, summarizeBackups } from '../../repository/inventory.ts';
+import { holdIn, listedHold, newestOf, summarizeBackups } from '../../repository/inventory.ts';
 import { verdictOn } from '../../repository/reported-verdict.ts';
 import { LATEST_SETTINGS } from '../backup-selector.ts';
 import { hiderHint } from '../../repository/unlisted.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command, type CommandInput } from '../command.ts';
 import { offerChoice } from '../choice.ts';
 import { flagsAmong, flagWords, nameIn } from '../command-words.ts';
+import { explainHold } from '../explain-hold.ts';
 import { listNotes, listRows } from '../list-rows.ts';
 
 /** `list`: shows the backups of a cluster. */
@@ -60,6 +62,7 @@ export const listCommand: Command = {
     const refusal = plan && planRefusal(plan);
     const notes = [
       ...listNotes(catalogue, viewer, verdict),
+      ...holdNote(verdict, plan, input),
       ...(refusal ? [refusal.words] : []),
       ...(await notesOnFolder(
         repository,
@@ -107,6 +110,19 @@ async function notesOnFolder(
     ...(isWide ? await describeOtherClusters(repository, signal) : []),
     ...(await describeForeignSnapshots(repository, isWide, signal)),
   ];
+}
+
+/** The plan also knows of missing snapshots, and of a loss that only a later pre-restore backup shows. */
+function holdNote(
+  verdict: Verdict,
+  plan: RetentionPlan | undefined,
+  { settings, flags }: CommandInput,
+): Words[] {
+  const hold = plan?.held ?? holdIn(verdict);
+  const holdsAll = plan?.holdsAll ?? verdict.breaks.some(({ keepsAll }) => keepsAll);
+  // Accepting an empty successor would hide the cluster with the secrets.
+  const isWithheld = verdict.predecessors.length > 0 && !mayBeAccepted(verdict);
+  return hold === undefined || isWithheld ? [] : [explainHold(hold, settings, holdsAll, flags)];
 }
 
 function choiceIn(verdict: Choice | undefined, input: CommandInput): Words[] {

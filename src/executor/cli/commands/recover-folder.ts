@@ -1,5 +1,6 @@
 import process from 'node:process';
 import type { RecoveredFolder } from '../../../api/recovered-folder.ts';
+import { joinWords, type Words } from '../../../base/words.ts';
 import { withLeader } from '../../../openbao/leader.ts';
 import { login } from '../../../openbao/login.ts';
 import { describeFolder } from '../../../recovery/describe-folder.ts';
@@ -14,6 +15,7 @@ import {
 import type { SearchIn } from '../../../recovery/replaced.ts';
 import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
+import { stepAfterRecovery } from '../after-recovery.ts';
 import type { CommandInput, CommandResult } from '../command.ts';
 
 /** Whoever has the seal can read all of a backup. */
@@ -24,7 +26,7 @@ const EVERYTHING = { may: () => true, maySee: () => true };
  * @param find rejects if no backup has the folder
  */
 export async function runRecoverFolder(
-  input: Pick<CommandInput, 'settings' | 'env' | 'log' | 'signal'>,
+  input: CommandInput,
   flags: FolderFlags,
   find: () => Promise<RecoveredFolder>,
   searchIn: SearchIn,
@@ -46,8 +48,14 @@ export async function runRecoverFolder(
     try {
       const live = { node, token: session.token, namespace: namespaceIn(env), signal };
       const permissions = await readPermissions(live);
+      const outcome = await recoverFolder({ live, permissions, searchIn }, folder, flags, {
+        process,
+        log,
+        signal,
+      });
       return resultOf(
-        await recoverFolder({ live, permissions, searchIn }, folder, flags, { process, log, signal }),
+        outcome,
+        outcome.failure ? undefined : await stepAfterRecovery(input, folder, outcome.report),
       );
     } finally {
       await session.end();
@@ -55,7 +63,12 @@ export async function runRecoverFolder(
   });
 }
 
-function resultOf({ report, failure }: FolderOutcome): CommandResult {
-  const text = `${report.path}: ${report.written} written, from ${report.backup}, made ${report.made}`;
-  return { data: { recovered: { key: report.backup }, folder: report }, text, ...(failure && { failure }) };
+function resultOf({ report, failure }: FolderOutcome, next?: Words): CommandResult {
+  const done = `${report.path}: ${report.written} written, from ${report.backup}, made ${report.made}`;
+  const notes = next === undefined ? [] : [next];
+  return {
+    data: { recovered: { key: report.backup }, folder: report, ...(next !== undefined && { notes }) },
+    text: joinWords([done, ...notes], '\n'),
+    ...(failure && { failure }),
+  };
 }

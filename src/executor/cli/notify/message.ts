@@ -1,13 +1,19 @@
 import { CRON_JOB_VARIABLE, type RunStatus } from '../../../api/notify.ts';
-import type { ExecutorReport } from '../../../api/report.ts';
+import { backupsWithLostData, firstLosses, lossesInOneLine } from '../../../api/losses.ts';
+import type { ExecutorReport, ReportedHold } from '../../../api/report.ts';
 import { SETTINGS, type Settings } from '../../../api/settings.ts';
 import { sentence } from '../../../base/failure.ts';
 import { formatBytes, parseDuration } from '../../../base/units.ts';
+import type { GivenFlags } from '../../config/settings.ts';
+import { predecessorAlarm } from '../../repository/predecessor.ts';
+import { compareCommand } from '../explain-hold.ts';
 
 /** A run that has ended. */
 export interface NotifiedRun {
   readonly report: ExecutorReport;
   readonly settings: Settings;
+  /** The flags that name the store with the backups, for a command in the message. */
+  readonly flags?: GivenFlags;
   readonly env: NodeJS.ProcessEnv;
   /** Whether its command line marks it as scheduled. */
   readonly scheduled: boolean;
@@ -89,12 +95,27 @@ function problemOf(run: NotifiedRun): Problem | undefined {
   const { failure, held, backup, inventory, withoutLeader } = run.report;
   if (failure !== undefined) return { code: failure.code, text: `failed: ${sentence(failure)}` };
   if (withoutLeader === true) return attention('no-leader', 'no leader responds, so a standby was saved');
-  if (held !== undefined) return attention('retention-held', `retention is held: ${held.message}`);
+  if (held !== undefined) return attention('retention-held', describeHold(held, run));
   if (backup === undefined || inventory?.predecessor === undefined) return unreadSecret(run);
-  return attention(
-    'predecessor-backups',
-    `it may be empty by mistake: ${inventory.predecessor.newest} is of an earlier cluster with this name`,
-  );
+  return attention('predecessor-backups', predecessorAlarm(inventory.predecessor));
+}
+
+/** Characters for the reason of a hold and its losses, which leaves room for the subject. */
+const MAX_HOLD = MAX_TEXT - 350;
+
+/** As many losses as fit, and the number of the others. */
+function describeHold(held: ReportedHold, { settings, flags = {} }: NotifiedRun): string {
+  const start = `retention is held: ${held.message}`;
+  const { losses = [] } = held;
+  const textWith = (count: number): string => {
+    const list = firstLosses(held, count);
+    const commands = backupsWithLostData(list).map((id) => compareCommand(id, held.key, settings, flags));
+    const paths = commands.length === 0 ? '' : ` To see the paths: ${commands.join('; ')}`;
+    return `${start}. It lacks: ${lossesInOneLine(list)}.${paths}`;
+  };
+  let count = 1;
+  while (count < losses.length && textWith(count + 1).length <= MAX_HOLD) count += 1;
+  return losses.length === 0 ? start : textWith(count);
 }
 
 function unreadSecret({ report: { rehearsal }, settings }: NotifiedRun): Problem | undefined {

@@ -8,7 +8,12 @@ import { verdictOn } from '../../repository/reported-verdict.ts';
 import { PERMISSIONS, type Permission } from '../../repository/permissions.ts';
 import type { RetentionPolicy, RetentionPlan } from '../../../history/retention.ts';
 import { hasLimit } from '../../../history/retention-limits.ts';
-import { judge, mayBeAccepted, type LatestQuery } from '../../../history/verdict.ts';
+import {
+  judge,
+  mayBeAccepted,
+  messagesBesidesPredecessors,
+  type LatestQuery,
+} from '../../../history/verdict.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { findingOf, runCheck, type Finding } from './finding.ts';
 import { sentences, words } from '../../../base/words.ts';
@@ -143,8 +148,12 @@ async function summarize(
       inventory,
       latest: latest?.key,
       verdict: verdictOn(catalogue, viewer, verdict),
-      doubts: doubts.filter(({ reason }) => reason !== 'OtherCluster').map(({ message }) => message),
-      mayBeAccepted: mayBeAccepted(verdict),
+      doubts: messagesBesidesPredecessors({
+        ...verdict,
+        doubts: doubts.filter(({ reason }) => reason !== 'OtherCluster'),
+      }),
+      // Further losses have to be listed with the offer, which `list` does.
+      mayBeAccepted: mayBeAccepted(verdict) && verdict.breaks.every(({ kind }) => kind === 'OtherCluster'),
       recent: newestOf(backups, now, origin),
       wouldDelete: plan && wouldDeleteOf(plan),
       findings: [

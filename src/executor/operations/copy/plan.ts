@@ -50,7 +50,7 @@ export function pastOfBoth({ from, to, prefix }: CopyPlanning): Past {
       (a, b) => timeOfRestore(a) - timeOfRestore(b),
     ),
     acceptances: [...moved(from.acceptances), ...to.acceptances],
-    marks: [...moved(from.marks), ...to.marks],
+    marks: [...moved(from.marks.filter(({ isOrphan }) => isOrphan !== true)), ...to.marks],
   };
 }
 

@@ -3,8 +3,10 @@ import { posix } from 'node:path';
 import { isOrdinary } from '../../../history/backup.ts';
 import { backupShowingTakeOver } from '../../../history/breaks.ts';
 import { EMPTY_PAST, openRestores, type History } from '../../../history/history.ts';
+import { newlyAccepted } from '../../../history/line.ts';
 import type { Ended, Started } from '../../../history/records.ts';
 import { endedKey, startedKey } from '../../../archive/keys.ts';
+import { storeAcceptance } from '../../repository/acceptances.ts';
 import type { Repository } from '../../repository/repository.ts';
 
 /** The last backup of the data that a restore replaces. */
@@ -62,6 +64,9 @@ export async function startRecord(
     JSON.stringify({ ...started, time, takesOver, shownBy: shown && posix.basename(shown.key) }),
     signal,
   );
+  const accepted = newlyAccepted(history, target.accepted);
+  // The restore is recorded, which a failure here must not hide. The next backup with the setting tries again.
+  if (accepted !== undefined) await storeAcceptance(repository, accepted, signal).catch(() => undefined);
   const last = backups.findLast(
     ({ origin, cluster }) => origin === started.origin && cluster.id === target.clusterId,
   );

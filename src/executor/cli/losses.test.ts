@@ -1,0 +1,110 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { readReport, type ExecutorReport } from '../../api/report.ts';
+import { contentsOf } from '../../history/testing/days.ts';
+import { execute } from '../testing/command-line.ts';
+import { Folder } from '../testing/folder.ts';
+import { describeRun } from './notify/message.ts';
+import { fitReport, MAX_REPORT } from './report.ts';
+
+const env = { BAO_TOKEN: 's.token', BAO_ADDR: 'https://prod-1:8200' };
+
+async function listed(folder: Folder): Promise<ExecutorReport> {
+  return JSON.parse((await execute(['list', ...folder.flags, '-o', 'json'])).stdout) as ExecutorReport;
+}
+
+test('an offer to accept names each lost engine once, with its kind, its size and the command that shows its path', async () => {
+  using folder = new Folder();
+  const engines = 'other:90 branch:24:10:10 keys:2';
+  const lasting = { entries: 116, mounts: 3, engines: 'xkt' };
+  const good = folder.add(2, '', { contents: { ...contentsOf(engines), lasting } });
+  const bad = folder.add(1, '', {
+    contents: { ...contentsOf('other:90'), lasting: { entries: 90, mounts: 1, engines: 'x' } },
+  });
+  const { stdout } = await execute(['list', ...folder.flags]);
+  expect(stdout.split('\n').filter((line) => line.startsWith('  - '))).toEqual([
+    `  - the KV 2 engine with 10 secrets (UUID branch), last in backup ${good.id}`,
+    `  - the transit engine with 2 keys (UUID keys), last in backup ${good.id}`,
+  ]);
+  expect(stdout).toContain(`\n    backup-executor compare ${good.id} ${bad.id} `);
+  expect(stdout).toContain(`--accepted-backup=${bad.key}`);
+});
+
+test('an engine that only a mark still shows is named beside another of the same backup', async () => {
+  using folder = new Folder();
+  const good = folder.add(3, 'other:90 a:9 b:8');
+  const bad = folder.add(1, 'other:90 b:8');
+  const breaks = [
+    { kind: 'EntriesLost', firstBad: bad.key, keepsAll: false, engine: { id: 'b', hasVanished: false } },
+  ];
+  folder.put(`${good.key}.keep`, JSON.stringify({ breaks }));
+  expect((await listed(folder)).held?.losses?.map(({ engine }) => engine)).toEqual(['a', 'b']);
+});
+
+test('of 200 engines that are lost at once, each place names as many as fit, and the number of the others', async () => {
+  using folder = new Folder();
+  const many = Array.from({ length: 200 }, (_none, at) => `e${at}:5:1:1`).join(' ');
+  folder.add(2, `other:9000 ${many}`);
+  folder.add(1, 'other:9000');
+  const report = await listed(folder);
+  expect(new Set(report.held?.losses?.map(({ engine }) => engine)).size).toBe(200);
+
+  const fitted = fitReport(report);
+  const { losses = [], moreLosses = 0 } = readReport(fitted)?.held ?? {};
+  expect([fitted.length <= MAX_REPORT, losses.length > 2, losses.length + moreLosses]).toEqual([
+    true,
+    true,
+    200,
+  ]);
+
+  const { text } = describeRun({ report, settings: {}, env: {}, scheduled: true, took: 0 });
+  const [, more] =
+    /; and (\d+) more\. To see the paths: backup-executor compare \w+ \w+ --seal-file=FILE$/.exec(text) ?? [];
+  expect(text.split('last in backup').length - 1 + Number(more)).toBe(200);
+
+  const { stderr } = await execute(['restore', ...folder.flags], { env });
+  expect(stderr).toContain('data of 190 more secrets engines');
+  expect(stderr.split('\n').length).toBeLessThan(40);
+});
+
+test('a command that only reads warns once of all lost engines', async () => {
+  using folder = new Folder();
+  folder.add(2, 'other:90 a:24:10:10 b:9');
+  folder.add(1, 'other:90');
+  const { stderr } = await execute(['verify', ...folder.flags]);
+  expect(stderr.match(/^warning: .*/gm)).toEqual([expect.stringContaining('1 more secrets engine(s)')]);
+});
+
+test('a break whose last good backup has vanished is reported until it is accepted, and refuses nothing', async () => {
+  using folder = new Folder();
+  const [good, bad] = [folder.add(3, 'other:90 a:9'), folder.add(2, 'other:90')];
+  const breaks = [
+    { kind: 'EntriesLost', firstBad: bad.key, keepsAll: false, engine: { id: 'a', hasVanished: false } },
+  ];
+  folder.put(`${good.key}.keep`, JSON.stringify({ breaks }));
+  for (const key of [good.key, `${good.key}.json`]) rmSync(join(folder.path, key));
+  const list = async (...more: string[]) => (await execute(['list', ...folder.flags, ...more])).stdout;
+  expect(await list()).toContain(`UUID a, whose last backup ${good.id} is no longer in the store`);
+  expect((await listed(folder)).verdict).toEqual({ latest: bad.key });
+  expect(await list(`--accepted-backup=${bad.key}`)).not.toContain('Retention is held');
+});
+
+test.each([
+  ['its own servers ends it', 'prod-1', 'other:90 a:9', false],
+  ['other servers does not end it, whatever is written since', 'spare', 'other:90 a:9', true],
+  ['its own servers does not end it if the data is not there', 'prod-1', 'other:90 a:2', true],
+])(
+  'after the loss of a KV 1 engine, a restore without --take-over into %s',
+  async (_what, server, after, isHeld) => {
+    using folder = new Folder();
+    const [good, bad] = [folder.add(4, 'other:90 a:9'), folder.add(3, 'other:90')];
+    const breaks = [
+      { kind: 'EntriesLost', firstBad: bad.key, keepsAll: false, engine: { id: 'a', hasVanished: false } },
+    ];
+    folder.put(`${good.key}.keep`, JSON.stringify({ breaks }));
+    folder.restore(2, good.key, server);
+    folder.add(1, after);
+    expect((await listed(folder)).held !== undefined).toBe(isHeld);
+  },
+);

@@ -1,0 +1,56 @@
+/** What breaks have lost, in words. Whatever offers to accept a backup lists all of it: consent covers only what was shown. */
+import type { ReportedLoss } from '../api/losses.ts';
+import { nameOf } from '../archive/backup-names.ts';
+import { describeEngine, type EngineKind } from '../archive/engine-kinds.ts';
+import type { ListedBackup } from './backup.ts';
+import type { Break } from './history.ts';
+
+/** The first break of each engine, and of each other thing that is lacking. An engine can be lost in several steps. */
+export function oncePerEngine(breaks: readonly Break[]): Break[] {
+  return groupByEngine(breaks).flatMap((group) => group.slice(0, 1));
+}
+
+function groupByEngine(breaks: readonly Break[]): Break[][] {
+  const groups = Map.groupBy(breaks, ({ engine, lacks }) => engine?.id ?? lacks);
+  return [...groups.values()].map((group) => group.toSorted((a, b) => (a.lastGood < b.lastGood ? -1 : 1)));
+}
+
+/** One loss for each engine, and for each break of the whole cluster. */
+export function listLosses(breaks: readonly Break[], newest: Pick<ListedBackup, 'key'>): ReportedLoss[] {
+  return groupByEngine(breaks).flatMap(([first, ...later]) => {
+    if (first === undefined) return [];
+    const { lacks, engine, lastGood, withData, isGone } = first;
+    const name = nameOf(lastGood, newest.key);
+    const again =
+      engine && later.some(({ firstBad }) => firstBad !== first.firstBad) ? ', and more of it later' : '';
+    return {
+      what: lacks + again + (isGone === true ? `, whose last backup ${name} is no longer in the store` : ''),
+      ...(engine && { engine: engine.id }),
+      ...(withData.includes(lastGood) && { backup: name }),
+    };
+  });
+}
+
+/** What a count of an engine is about. */
+export type Measure = 'secrets' | 'versions' | 'entries';
+
+/** An engine before and after a loss. */
+export interface EngineLoss {
+  readonly id: string;
+  readonly kind: EngineKind | undefined;
+  readonly measure: Measure;
+  readonly had: number;
+  readonly left: number;
+}
+
+/** `the KV 2 engine with 10 secrets (UUID eb33d05a)`, or `7 of the 10 secrets of the KV 2 engine (UUID eb33d05a)`. */
+export function describeLostEngine({ id, kind, measure, had, left }: EngineLoss): string {
+  const { name, unit } = describeEngine(kind);
+  const size = counted(had, measure === 'entries' ? unit : measure);
+  if (left === 0) return `the ${name} with ${size} (UUID ${id})`;
+  return `${had - left} of the ${size} of the ${name} (UUID ${id})`;
+}
+
+function counted(count: number, plural: string): string {
+  return `${count} ${count === 1 ? plural.replace(/ies$/, 'y').replace(/s$/, '') : plural}`;
+}
