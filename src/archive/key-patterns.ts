@@ -25,16 +25,16 @@ interface Matcher {
 
 /** A set of patterns. Each is a whole key, or a prefix and then `*`, `<uuid>`, `<hash>` (SHA-1 or SHA-256 in hex), `<number>` or `<name>`. */
 export class KeyPatterns {
-  readonly #byFirstByte: ReadonlyMap<number | undefined, readonly Matcher[]>;
+  readonly #byStart: ReadonlyMap<number, readonly Matcher[]>;
 
   constructor(patterns: readonly string[]) {
     const matchers = [...new Set(patterns)].map(matcherOf).sort((a, b) => b.prefix.length - a.prefix.length);
-    this.#byFirstByte = Map.groupBy(matchers, ({ prefix }) => prefix[0]);
+    this.#byStart = Map.groupBy(matchers, ({ prefix }) => startOf(prefix, 0));
   }
 
   /** The pattern that matches `key` from an index on. Of several, the one with the longest prefix. */
   match(key: Buffer, at: number): string | undefined {
-    const matchers = this.#byFirstByte.get(key[at]);
+    const matchers = this.#byStart.get(startOf(key, at));
     if (matchers === undefined) return undefined;
     for (const { pattern, prefix, rest } of matchers) {
       const end = at + prefix.length;
@@ -43,6 +43,11 @@ export class KeyPatterns {
     }
     return undefined;
   }
+}
+
+/** Two bytes rule out most keys: many patterns share their first with common names. Every prefix has at least two. */
+function startOf(key: Buffer, at: number): number {
+  return (key[at] ?? 0) * 256 + (key[at + 1] ?? 0);
 }
 
 function matcherOf(pattern: string): Matcher {
