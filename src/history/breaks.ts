@@ -8,6 +8,7 @@ import {
   findLosses,
   hasReturned,
   isBack,
+  isFalseAlarm,
   isUndone,
   lackedOfEngine,
   type Loss,
@@ -127,7 +128,7 @@ function withoutBackup(stored: Break): Break {
 function breakIn(
   lastGood: string,
   good: ListedBackup | undefined,
-  { kind, firstBad, keepsAll, engine }: StoredBreak,
+  { kind, firstBad, keepsAll, engine, isOfLasting }: StoredBreak,
   newest: ListedBackup,
 ): Break {
   const what = kind === 'EntriesLost' ? 'lacks data of' : 'does not continue';
@@ -140,6 +141,7 @@ function breakIn(
     keepsAll,
     withData: [lastGood],
     engine,
+    isOfLasting,
   };
 }
 
@@ -149,6 +151,8 @@ function isOpen(stored: Break, { line, steps }: Found): boolean {
   const at = steps.findIndex(isGood);
   const good = steps[at]?.backup;
   if (good === undefined || at === steps.length - 1) return false;
+  if (isFalseAlarm(stored, good, steps.find(({ backup }) => backup.key === stored.firstBad)?.backup))
+    return false;
   // After a slow loss, the backups before the first bad one still have the engine.
   const before = steps.findLastIndex(({ backup }) => backup.key <= (stored.firstBad ?? ''));
   return !isBack(stored, good, steps.slice(Math.max(at, before) + 1));

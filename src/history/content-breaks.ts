@@ -1,13 +1,8 @@
 /** Breaks after which the backups lack a secrets engine, or most of its data. Only a restore ends one: new entries are not the lost ones. */
-import {
-  MAX_LISTED_ENGINES,
-  parseEngineList,
-  parseLastingList,
-  type EngineCounts,
-} from '../archive/engine-list.ts';
+import { MAX_LISTED_ENGINES, type EngineCounts } from '../archive/engine-list.ts';
 import type { ListedBackup } from './backup.ts';
+import { basisOf, enginesOf, keepsShare, totalsOf, type Basis, type Change } from './counts.ts';
 import type { Break } from './history.ts';
-import { comparableContents } from './earlier-releases.ts';
 import { describeLostEngine, type Measure } from './losses.ts';
 import { after, restoresBefore, type Step, type TakeOver } from './line.ts';
 import { nameOf } from '../archive/backup-names.ts';
@@ -19,12 +14,13 @@ const REGAINED = 0.9;
 
 /** The one that tells people most comes first. */
 const MEASURES = ['secrets', 'versions', 'entries'] as const satisfies Measure[];
-type Engines = ReadonlyMap<string, EngineCounts>;
 
 /** One count of one engine in a backup. */
 interface Sample {
   readonly backup: ListedBackup;
-  readonly count: number;
+  readonly counts: Readonly<Record<Basis, number>>;
+  readonly isListed: boolean;
+  readonly kind: EngineCounts['kind'];
 }
 
 /** A break, with what is needed to see its end. */
@@ -66,20 +62,25 @@ export function findLosses(steps: readonly Step[]): Loss[] {
 
 type Found = Omit<Loss, 'at'>;
 
-function lossOf(good: Sample, bad: Sample, what: string, more: Partial<Break> = {}): Found {
-  const [lastGood, firstBad] = [good.backup.key, bad.backup.key];
-  const message = `backup ${nameOf(firstBad)} has ${bad.count} ${what}, but the older ${nameOf(lastGood)} has ${good.count}`;
+function lossOf(
+  [good, bad]: readonly [ListedBackup, ListedBackup],
+  { had, left }: Change,
+  what: string,
+  more: Partial<Break> = {},
+): Found {
+  const [lastGood, firstBad] = [good.key, bad.key];
   const found = {
     kind: 'EntriesLost',
-    message,
-    lacks: `${good.count - bad.count} of all ${good.count} ${what}`,
+    message: `backup ${nameOf(firstBad)} has ${left} ${what}, but the older ${nameOf(lastGood)} has ${had}`,
+    lacks: `${had - left} of all ${had} ${what}`,
     lastGood,
     firstBad,
     keepsAll: false,
     withData: [lastGood],
+    ...(basisOf(good, bad) === 'lasting' && { isOfLasting: true }),
     ...more,
   } as const;
-  return { found, good: good.backup, size: good.count - bad.count };
+  return { found, good, size: had - left };
 }
 
 /** Compares each count with its peak. The backup becomes the new peak where it is larger, or has lost. */
@@ -95,16 +96,41 @@ function compareEngines(
   const most = listed.size < MAX_LISTED_ENGINES ? 0 : ([...listed.values()].at(-1)?.entries ?? 0);
   return [...peaks].flatMap(([id, ofEngine]) => {
     const all = MEASURES.flatMap((measure) => {
-      const peak = ofEngine.get(measure) ?? { backup, count: 0 };
-      const sample = { backup, count: listed.get(id)?.[measure] ?? Math.min(most, peak.count) };
-      const isLost = sample.count < peak.count * LOST;
-      if (isLost || sample.count >= peak.count) ofEngine.set(measure, sample);
+      const peak = ofEngine.get(measure) ?? sampleOf(backup, '', measure);
+      const sample = sampleOf(backup, id, measure, (basis) => Math.min(most, peak.counts[basis]));
+      const { had, left } = changeOf(peak, sample);
+      const isLost = left < had * LOST;
+      if (isLost || left >= had) ofEngine.set(measure, sample);
       return isLost ? engineLoss({ id, measure }, peak, previous ?? peak.backup, sample) : [];
     });
+    if (all.length < 2) return all;
     // An engine that is gone has lost in every measure.
     const distinct = Map.groupBy(all, ({ found }) => found.withData.join());
     return [...distinct.values()].flatMap((same) => same.slice(0, 1));
   });
+}
+
+function changeOf(older: Sample, newer: Sample): Change {
+  const basis = basisOf(older.backup, newer.backup);
+  // The settings that a transit engine has left without its keys look like secrets of KV version 1.
+  const hasNoKeys =
+    basis === 'lasting' && older.kind === 'transit' && newer.isListed && newer.kind === undefined;
+  return { had: older.counts[basis], left: hasNoKeys ? 0 : newer.counts[basis] };
+}
+
+/** @param unlisted the count of an engine that the backup does not list */
+function sampleOf(
+  backup: ListedBackup,
+  id: string,
+  measure: Measure,
+  unlisted: (basis: Basis) => number = () => 0,
+): Sample {
+  const [all, lasting] = [enginesOf(backup)?.get(id), enginesOf(backup, 'lasting')?.get(id)];
+  const counts = {
+    all: all?.[measure] ?? unlisted('all'),
+    lasting: lasting?.[measure] ?? unlisted('lasting'),
+  };
+  return { backup, counts, isListed: all !== undefined, kind: lasting?.kind };
 }
 
 /** After a sudden loss the backup before it has the data. After a slow one, the peak has most, and the one before has the newest. */
@@ -114,74 +140,66 @@ function engineLoss(
   previous: ListedBackup,
   bad: Sample,
 ): Found {
-  const last = { backup: previous, count: countOf(previous, id, measure) };
-  const good = last.count >= peak.count * REGAINED && bad.count < last.count * LOST ? last : peak;
+  const last = sampleOf(previous, id, measure);
+  const [decline, step] = [changeOf(peak, last), changeOf(last, bad)];
+  const good = decline.left >= decline.had * REGAINED && step.left < step.had * LOST ? last : peak;
+  const { isListed } = bad;
   // KV version 2 always stores its configuration, so it is listed as long as it exists.
-  const hasVanished = countOf(good.backup, id, 'secrets') > 0 && enginesOf(bad.backup)?.has(id) === false;
-  const withData = [...new Set([good.backup.key, ...(last.count > 0 ? [previous.key] : [])])];
-  const lacks = describeLostEngine({
-    id,
-    kind: kindOf(good.backup, id),
-    measure,
-    had: good.count,
-    left: bad.count,
-  });
+  const hasVanished = !isListed && sampleOf(good.backup, id, 'secrets').counts.all > 0;
+  const withData = [...new Set([good.backup.key, ...(step.had > 0 ? [previous.key] : [])])];
+  const change = changeOf(good, bad);
+  const kind = kindOf(good.backup, id, basisOf(good.backup, bad.backup));
+  const lacks = describeLostEngine({ id, kind, measure, ...change });
   const [older, newer] = [good, bad].map(({ backup }) => nameOf(backup.key));
-  const isListed = enginesOf(bad.backup)?.has(id) === true;
   const state = hasVanished ? 'gone' : isListed ? 'empty' : 'empty or gone';
   const message =
-    bad.count === 0
+    change.left === 0
       ? `${lacks} is ${state} in backup ${newer}, but the older ${older} still has it`
       : `backup ${newer} lacks ${lacks}, which the older ${older} still has`;
-  const size = countOf(good.backup, id, 'entries') - countOf(bad.backup, id, 'entries');
-  return { ...lossOf(good, bad, measure, { withData, engine: { id, hasVanished }, message, lacks }), size };
+  const more = { withData, engine: { id, hasVanished }, message, lacks };
+  const entries = changeOf(sampleOf(good.backup, id, 'entries'), sampleOf(bad.backup, id, 'entries'));
+  return lossOf([good.backup, bad.backup], entries, measure, more);
 }
 
-function kindOf(backup: ListedBackup, id: string): EngineCounts['kind'] {
-  return countOf(backup, id, 'secrets') > 0 ? 'kv2' : parseLastingList(backup.contents)?.get(id)?.kind;
+/** Only the counts of what lasts have kinds, but only KV version 2 counts secrets. */
+function kindOf(backup: ListedBackup, id: string, basis: Basis): EngineCounts['kind'] {
+  const { kind, secrets = 0 } = enginesOf(backup, basis)?.get(id) ?? {};
+  return secrets > 0 ? 'kv2' : kind;
 }
 
 /** What is lacking of an engine, for a break that only a mark shows. */
 export function lackedOfEngine(id: string, good: ListedBackup | undefined): string {
-  const measure = good && MEASURES.find((each) => countOf(good, id, each) > 0);
-  if (good === undefined || measure === undefined) return `data of the secrets engine with UUID ${id}`;
-  const had = countOf(good, id, measure);
-  return `data of ${describeLostEngine({ id, kind: kindOf(good, id), measure, had, left: 0 })}`;
+  const counts = good && enginesOf(good, basisOf(good))?.get(id);
+  const measure = MEASURES.find((each) => (counts?.[each] ?? 0) > 0);
+  if (good === undefined || counts === undefined || measure === undefined)
+    return `data of the secrets engine with UUID ${id}`;
+  const kind = kindOf(good, id, basisOf(good));
+  return `data of ${describeLostEngine({ id, kind, measure, had: counts[measure], left: 0 })}`;
 }
 
 /** If half of all entries are gone at once, any older backup may be the good one. Where a backup does not list all engines, their number is compared. */
 function compareTotals(previous: ListedBackup, backup: ListedBackup): Found[] {
-  const [before, now] = [previous.contents, comparableContents(backup, previous)];
-  if (before === undefined || now === undefined) return [];
-  const samples = (had: number, left: number) =>
-    [
-      { backup: previous, count: had },
-      { backup, count: left },
-    ] as const;
-  const [had, left] = [entriesOf(before, now), entriesOf(now, before)];
-  if (left < had * LOST) return [lossOf(...samples(had, left), 'entries', { keepsAll: true })];
+  const totals = totalsOf(previous, backup);
+  if (totals === undefined) return [];
+  const { entries, mounts } = totals;
+  if (!keepsShare(totals, LOST)) return [lossOf([previous, backup], entries, 'entries', { keepsAll: true })];
   const isListed = (enginesOf(previous)?.size ?? Infinity) < MAX_LISTED_ENGINES;
-  return isListed || now.mounts >= before.mounts
+  return isListed || mounts.left >= mounts.had
     ? []
-    : [{ ...lossOf(...samples(before.mounts, now.mounts), 'secrets engines'), size: 0 }];
+    : [{ ...lossOf([previous, backup], mounts, 'secrets engines'), size: 0 }];
 }
 
-type Contents = NonNullable<ListedBackup['contents']>;
-
-/** Issued certificates are left out if both backups count them: a tidy is no loss. */
-function entriesOf({ entries, certificates = 0 }: Contents, other: Contents): number {
-  return other.certificates === undefined ? entries : entries - certificates;
-}
-
-function countOf(backup: ListedBackup, id: string, measure: Measure): number {
-  return enginesOf(backup)?.get(id)?.[measure] ?? 0;
-}
-
-const parsed = new WeakMap<ListedBackup, Engines | undefined>();
-
-function enginesOf(backup: ListedBackup): Engines | undefined {
-  if (!parsed.has(backup)) parsed.set(backup, parseEngineList(backup.contents?.engines));
-  return parsed.get(backup);
+/**
+ * Whether a break that was found by all entries is none by those that last, as after credentials have expired.
+ * @param bad the very backup that has shown it: a later one may have new entries in place of the lost ones
+ */
+export function isFalseAlarm(found: Break, good: ListedBackup, bad: ListedBackup | undefined): boolean {
+  const { engine, keepsAll, isOfLasting } = found;
+  if (isOfLasting === true) return false;
+  if (engine !== undefined && enginesOf(good, 'lasting')?.get(engine.id)?.entries === 0) return true;
+  const isComparable =
+    bad !== undefined && basisOf(good, bad) === 'lasting' && (keepsAll || engine !== undefined);
+  return isComparable && hasDataOf(good, bad, found, LOST);
 }
 
 /**
@@ -224,12 +242,14 @@ export function hasReturned({ engine }: Break, backup: ListedBackup): boolean {
 
 /** Whether a backup has a share of what the good one had: in the engine of a break, or else as a whole. */
 function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: Break, share: number): boolean {
-  const [had, has] = [good, backup].map((each) => enginesOf(each)?.get(engine?.id ?? ''));
-  if (had !== undefined) return MEASURES.every((measure) => (has?.[measure] ?? 0) >= had[measure] * share);
-  const [before, now] = [good.contents, comparableContents(backup, good)];
-  return (
-    before === undefined || now === undefined || entriesOf(now, before) >= entriesOf(before, now) * share
-  );
+  if (engine !== undefined && enginesOf(good)?.has(engine.id) === true) {
+    const changes = MEASURES.map((each) =>
+      changeOf(sampleOf(good, engine.id, each), sampleOf(backup, engine.id, each)),
+    );
+    return changes.every(({ had, left }) => left >= had * share);
+  }
+  const totals = totalsOf(good, backup);
+  return totals === undefined || keepsShare(totals, share);
 }
 
 /** The break of an open loss, told of the last backup that still shows it. Earlier executors read no mark, and need that backup. */

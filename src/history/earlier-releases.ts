@@ -2,6 +2,7 @@
  * What the marks and manifests of earlier releases mean. Their executors may still run beside later ones.
  * - 0.1.0 lists no engines, counts cubbyholes, and records no restore.
  * - 0.2.0 names no members, and marks the backups around a restore.
+ * - 0.2.0 and 0.3.0 count entries that the server removes by itself.
  */
 import { posix } from 'node:path';
 import { parseObjectKey } from '../archive/keys.ts';
@@ -125,6 +126,11 @@ export function isLegacy({ contents, legacyContents }: ListedBackup): boolean {
 /** Whether reading a backup gives counts that its manifest lacks. One with members has none only if counting has failed. */
 export function canBeRecounted(backup: ListedBackup): boolean {
   return backup.contents === undefined ? backup.raft.members === undefined : isLegacy(backup);
+}
+
+/** Whether a backup lists its engines, but not what lasts of them. */
+export function lacksLastingCounts(backup: ListedBackup): boolean {
+  return !isLegacy(backup) && backup.contents?.lasting === undefined;
 }
 
 /** Whether a restore counts as having followed a backup, although there is no record: 0.1.0 leaves none. */

@@ -37,6 +37,8 @@ export interface Break {
   readonly evidence?: string | undefined;
   /** The secrets engine that it is about. `hasVanished` if only a restore can bring that one back. */
   readonly engine?: { readonly id: string; readonly hasVanished: boolean } | undefined;
+  /** Set if the counts of what lasts show it. Earlier releases find a loss by all entries, also by those that expire. */
+  readonly isOfLasting?: boolean | undefined;
   /** Set if only a mark shows it, whose backup has vanished. It is reported, but there is nothing to keep or to choose. */
   readonly isGone?: boolean;
   /** Set if `lastGood` is of an earlier origin and cluster ID. Retention never deletes those, so it has nothing to hold. */
@@ -49,7 +51,7 @@ export function byScope(a: Break, b: Break): number {
 }
 
 /** What the mark `.keep` has of a break. */
-export type StoredBreak = Pick<Break, 'kind' | 'firstBad' | 'keepsAll' | 'engine'>;
+export type StoredBreak = Pick<Break, 'kind' | 'firstBad' | 'keepsAll' | 'engine' | 'isOfLasting'>;
 
 /** A restore that has, or may have, replaced the cluster's data. */
 export interface Restore {

@@ -42,6 +42,7 @@ const breakSchema = z.object({
   firstBad: line.optional(),
   keepsAll: z.boolean(),
   engine: z.object({ id: z.string(), hasVanished: z.boolean() }).optional(),
+  isOfLasting: z.boolean().optional(),
 });
 
 /** `<backup>.keep`: the breaks that this backup is the last good one of. */

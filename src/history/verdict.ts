@@ -1,5 +1,4 @@
 /** Which backup `latest` is, and what speaks against it. Every command reads this verdict, and none works it out again. */
-import { parseEngineList } from '../archive/engine-list.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
 import {
   isAfter,
@@ -11,6 +10,7 @@ import {
   type Restore,
 } from './history.ts';
 import { findBreaks } from './breaks.ts';
+import { enginesOf } from './counts.ts';
 import { wasTest, withoutLegacyCounts } from './earlier-releases.ts';
 import { predecessorsOn } from './identity-breaks.ts';
 import { byFinish, latestBackup, type LatestFilter } from './latest.ts';
@@ -97,8 +97,8 @@ export function mayBeAccepted({ latest, doubts }: Pick<Verdict, 'latest' | 'doub
 }
 
 /** Whether a backup has only what a new server has: one engine, `identity`, which has entries but no secrets. */
-export function seemsEmpty({ contents }: ListedBackup): boolean {
-  const engines = parseEngineList(contents?.engines);
+export function seemsEmpty(backup: ListedBackup): boolean {
+  const engines = enginesOf(backup);
   return engines !== undefined && engines.size <= 1 && engines.values().every(({ secrets }) => secrets === 0);
 }
 

@@ -14,6 +14,8 @@ export interface PlainFile {
 export interface SnapshotShape {
   /** Length of `state.bin`; rounded up to whole MiB beyond the first. */
   readonly stateBytes: number;
+  /** The content of `state.bin`, in place of noise. */
+  readonly content?: Buffer;
   readonly index?: number;
   readonly sealKeyId?: string;
 }
@@ -21,10 +23,15 @@ export interface SnapshotShape {
 const MEBIBYTE = 2 ** 20;
 
 /** The four files of a valid snapshot, in the order in which OpenBao writes them. The same shape gives the same bytes. */
-export function snapshotFiles({ stateBytes, index = 39, sealKeyId = 'k1' }: SnapshotShape): PlainFile[] {
+export function snapshotFiles({
+  stateBytes,
+  content,
+  index = 39,
+  sealKeyId = 'k1',
+}: SnapshotShape): PlainFile[] {
   const state: PlainFile = {
     name: 'state.bin',
-    content: noise(Math.min(stateBytes, MEBIBYTE)),
+    content: content ?? noise(Math.min(stateBytes, MEBIBYTE)),
     times: Math.max(1, Math.ceil(stateBytes / MEBIBYTE)),
   };
   const meta = {

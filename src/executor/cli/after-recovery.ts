@@ -2,8 +2,8 @@
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import { shellWord } from '../../base/shell.ts';
 import { joinWords, type Words } from '../../base/words.ts';
-import { parseEngineList } from '../../archive/engine-list.ts';
 import type { ListedBackup } from '../../history/backup.ts';
+import { enginesOf } from '../../history/counts.ts';
 import { judge, type Verdict } from '../../history/verdict.ts';
 import type { FolderReport } from '../../recovery/recover-folder.ts';
 import { hasStore, openRepository } from '../config/repository.ts';
@@ -41,8 +41,8 @@ export async function stepAfterRecovery(
   return `The engine has a new UUID, so the next backup reports the old one as gone. Make it now: it prints how to accept that.\n  ${backUp}`;
 }
 
-function hasEngine({ contents }: ListedBackup, uuid: string): boolean {
-  return [...(parseEngineList(contents?.engines)?.keys() ?? [])].some((id) => uuid.startsWith(id));
+function hasEngine(backup: ListedBackup, uuid: string): boolean {
+  return [...(enginesOf(backup)?.keys() ?? [])].some((id) => uuid.startsWith(id));
 }
 
 async function readVerdict({ settings, now, signal }: CommandInput): Promise<Verdict | undefined> {

@@ -16,8 +16,8 @@ async function listed(folder: Folder): Promise<ExecutorReport> {
 
 test('an offer to accept names each lost engine once, with its kind, its size and the command that shows its path', async () => {
   using folder = new Folder();
-  const engines = 'other:90 branch:24:10:10 keys:2';
-  const lasting = { entries: 116, mounts: 3, engines: 'xkt' };
+  const engines = 'other:90 branch:24:10:10 keys:4';
+  const lasting = { entries: 116, mounts: 3, engines: 'xkt2' };
   const good = folder.add(2, '', { contents: { ...contentsOf(engines), lasting } });
   const bad = folder.add(1, '', {
     contents: { ...contentsOf('other:90'), lasting: { entries: 90, mounts: 1, engines: 'x' } },

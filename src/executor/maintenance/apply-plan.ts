@@ -165,17 +165,20 @@ async function storeFindings(
     const mark = { key, kind: 'keep' } as const;
     if (catalogue.sidecars.has(sidecarKey(mark)) || !catalogue.modified.has(key)) continue;
     const own = (plan.breaks ?? []).filter(({ withData }) => withData.includes(key));
-    const breaks = own.map(({ kind, firstBad, keepsAll, engine }): StoredBreak => ({
+    const breaks = own.map(({ kind, firstBad, keepsAll, engine, isOfLasting }): StoredBreak => ({
       kind,
       firstBad,
       keepsAll,
       engine,
+      isOfLasting,
     }));
     await repository.addSidecar(mark, JSON.stringify({ breaks }), signal);
   }
   for (const key of released) await repository.removeSidecar({ key, kind: 'keep' }, signal);
-  for (const { key } of plan.keep.filter((each) => recounted.has(each.key)))
-    await repository.addSidecar({ key, kind: 'counts' }, JSON.stringify(recounted.get(key)), signal);
+  for (const [key, { kind, contents }] of [...recounted].filter(([one]) =>
+    plan.keep.some((each) => each.key === one),
+  ))
+    await repository.addSidecar({ key, kind }, JSON.stringify(contents), signal);
 }
 
 /**

@@ -1,11 +1,5 @@
-import {
-  describeArchive,
-  manifestSchema,
-  requireDescribed,
-  type BackupManifest,
-} from '../../archive/manifest.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
-import { isLegacy, canBeRecounted } from '../../history/earlier-releases.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../history/retention.ts';
 import { newlyAccepted } from '../../history/line.ts';
 import { hasLimit } from '../../history/retention-limits.ts';
@@ -14,8 +8,7 @@ import { latestBackup, newestBackup } from '../../history/latest.ts';
 import type { Repository } from '../repository/repository.ts';
 import { PlanChecks } from './plan-checks.ts';
 import { words, type Words } from '../../base/words.ts';
-import type { ListedBackup } from '../../history/backup.ts';
-import { sidecarKey } from '../repository/sidecars.ts';
+import { Recounter, toRecount, type Recount } from './recount.ts';
 
 /** What a retention plan is made from. */
 export interface Planning {
@@ -41,7 +34,7 @@ export interface CheckedPlan {
   /** What the plan was made from. */
   readonly catalogue: Catalogue;
   /** New counts of backups of earlier releases, by key. */
-  readonly recounted: ReadonlyMap<string, BackupManifest['contents']>;
+  readonly recounted: ReadonlyMap<string, Recount>;
   /** Keys of the marked backups whose loss was accepted or restored. */
   readonly released: readonly string[];
   /** The backup that the settings accept, if the store does not know that yet. */
@@ -92,7 +85,7 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
     const [released, accepted] = [releasedBy(plan, planning), newlyAccepted(catalogue, planning.accepted)];
     return {
       plan,
-      catalogue,
+      catalogue: { ...catalogue, backups: recounter.withLastingCounts(catalogue.backups) },
       accepted,
       verified: verified?.key,
       recounted: recounter.fresh,
@@ -169,79 +162,4 @@ function olderThan(verified: BackupManifest, manifests: readonly BackupManifest[
   return manifests
     .filter(({ key, started }) => key !== verified.key && started <= verified.started)
     .filter(({ cluster, origin }) => cluster.id === verified.cluster.id && origin === verified.origin);
-}
-
-/** The last backup before each upgrade of the executor, and those that seem to have lost data. */
-function toRecount(
-  { withLostData = [] }: RetentionPlan,
-  verified: BackupManifest,
-  older: readonly BackupManifest[],
-): BackupManifest[] {
-  const lastOld = older.filter((each, at) => isLegacy(each) && !isLegacy(older[at + 1] ?? verified));
-  const lost = new Set(withLostData);
-  return [...lastOld, ...older.filter(({ key }) => lost.has(key))];
-}
-
-/** Snapshots that one run reads to count them. Later runs continue with the rest. */
-const MAX_READS = 10;
-
-/** Counts backups of earlier releases again: their manifests list no engines, and include cubbyholes or have no counts at all. */
-class Recounter {
-  /** The counts that were read from snapshots and are not stored yet, by key. */
-  readonly fresh = new Map<string, BackupManifest['contents']>();
-  readonly #known = new Map<string, BackupManifest['contents']>();
-  readonly #repository: Repository;
-  readonly #signal: AbortSignal;
-  #reads = 0;
-
-  constructor(repository: Repository, signal: AbortSignal) {
-    this.#repository = repository;
-    this.#signal = signal;
-  }
-
-  /** Reads the counts that earlier runs have stored. */
-  async load(backups: readonly BackupManifest[]): Promise<void> {
-    for (const { key } of backups) {
-      const sidecar = { key, kind: 'counts' } as const;
-      const contents = await this.#repository.readJson(
-        sidecarKey(sidecar),
-        manifestSchema.shape.contents,
-        this.#signal,
-      );
-      if (contents !== undefined) this.#known.set(key, contents);
-    }
-  }
-
-  /** The backups with the best counts that are known. */
-  apply(backups: readonly ListedBackup[]): ListedBackup[] {
-    return backups.map((backup) => {
-      const contents = this.#known.get(backup.key);
-      return contents ? { ...backup, contents, legacyContents: backup.contents ?? contents } : backup;
-    });
-  }
-
-  /** Counts those of the backups that need it. Returns whether any count has changed. */
-  async count(backups: readonly ListedBackup[]): Promise<boolean> {
-    const before = this.fresh.size;
-    for (const backup of backups.filter(canBeRecounted)) {
-      if (this.#known.has(backup.key) || this.#reads >= MAX_READS) continue;
-      this.#reads += 1;
-      const contents = await this.#read(backup);
-      this.#known.set(backup.key, contents);
-      if (contents !== undefined) this.fresh.set(backup.key, contents);
-    }
-    return this.fresh.size > before;
-  }
-
-  async #read(manifest: BackupManifest): Promise<BackupManifest['contents']> {
-    const [repository, signal, { key }] = [this.#repository, this.#signal, manifest];
-    try {
-      const archive = await repository.verify(key, { signal });
-      requireDescribed(manifest, archive);
-      return describeArchive(archive, manifest.seal.type).contents;
-    } catch (error) {
-      if (await repository.isFaultOfObject(error, key, signal)) return undefined;
-      throw error;
-    }
-  }
 }

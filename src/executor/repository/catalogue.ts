@@ -2,7 +2,7 @@ import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
 import { byKey } from '../../base/paths.ts';
 import { manifestKey, acceptedBackup, endedKey, restoreTime } from '../../archive/keys.ts';
-import type { BackupManifest } from '../../archive/manifest.ts';
+import { manifestSchema, type BackupManifest } from '../../archive/manifest.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import type { Leftover } from '../../history/retention-holds.ts';
 import {
@@ -96,7 +96,8 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   const modified = new Map(received);
   const read = await readBackups(whole, source);
   for (const { key, stored } of read.backups) if (stored !== undefined) modified.set(key, stored);
-  const { usable: backups, marked } = splitMarked(read.backups, listing);
+  const counted = await withLastingCounts(read.backups, listing, source.json);
+  const { usable: backups, marked } = splitMarked(counted, listing);
   const failed = [...read.failed, ...marked];
   const unusable = [...failed, ...orphans.map(unusableOrphan), ...withoutObject.map(unusableLeftover)].sort(
     byKey,
@@ -110,6 +111,24 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
     records: listing.records.map(({ key }) => key),
   };
   return { backups, orphans, withoutObject, invalid, archived, unusable, sidecars, ...past, ...times };
+}
+
+/** The backups with the counts that retention has stored for those of earlier releases. Every command has to judge by the same. */
+async function withLastingCounts(
+  backups: readonly ListedBackup[],
+  { sidecars }: Listing,
+  json: ReadJson,
+): Promise<ListedBackup[]> {
+  const counted = new Map<string, ListedBackup['contents']>();
+  const keyOf = ({ key }: ListedBackup): string => sidecarKey({ key, kind: 'lasting' });
+  await forEachConcurrently(
+    backups.filter((each) => sidecars.has(keyOf(each))),
+    async (each) => void counted.set(each.key, await json(keyOf(each), manifestSchema.shape.contents)),
+  );
+  return backups.map((each) => {
+    const contents = counted.get(each.key);
+    return contents === undefined ? each : { ...each, contents };
+  });
 }
 
 function restoreMarks({ objects, snapshots }: Listing): Map<string, Date> {

@@ -6,9 +6,19 @@ import type { ObjectInfo } from '../../stores/store.ts';
  * - `replaced`, `replacing`, `revised`: 0.2.0 has recorded a restore that followed it.
  * - `restored`: it was restored. Only the time at which the store received this mark counts.
  * - `counts`: its contents per engine, which a manifest of an earlier release lacks.
+ * - `lasting`: its contents with the counts of what lasts. Earlier executors take a backup with `counts` for one of 0.1.0, and keep less.
  * - `damaged`: it has failed a verification. Numbered findings may follow: see {@link markOf}.
  */
-const SIDECARS = ['keep', 'replaced', 'replacing', 'revised', 'restored', 'counts', 'damaged'] as const;
+const SIDECARS = [
+  'keep',
+  'replaced',
+  'replacing',
+  'revised',
+  'restored',
+  'counts',
+  'lasting',
+  'damaged',
+] as const;
 
 /** Matches the suffix of any sidecar, without its dot. */
 export const SIDECAR_KINDS = `${SIDECARS.join('|')}|(?:intact|damaged)-\\d+`;

@@ -28,7 +28,7 @@ export interface Ends extends Pick<CopyPlanning, 'now' | 'origin'> {
 }
 
 /** The sidecars that are about a backup's data, and so are true of its copy too. */
-const COPIED = ['keep', 'counts'] as const;
+const COPIED = ['keep', 'counts', 'lasting'] as const;
 
 /** Whether {@link copySidecars} has anything to write. */
 export function lacksSidecars(ends: Ends, backup: ListedBackup): boolean {

@@ -1,0 +1,117 @@
+import { describe, expect, test } from '@jest/globals';
+import { manifestKey } from '../../archive/keys.ts';
+import { describeArchive, type BackupManifest } from '../../archive/manifest.ts';
+import { stateEntry } from '../../archive/testing/entries.ts';
+import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
+import { readState } from '../../archive/testing/read-state.ts';
+import { DAY } from '../../history/testing/days.ts';
+import { judge } from '../../history/verdict.ts';
+import type { MemoryStore } from '../../simulation/store/memory-store.ts';
+import { backup, emptyStore, NOW, repositoryIn } from '../testing/backups.ts';
+import { runMaintenance } from './maintenance.ts';
+
+const { signal } = new AbortController();
+const hashes = (folder: string, count: number): string[] =>
+  Array.from({ length: count }, (_none, at) => `${folder}/${String(at).padStart(64, '0')}`);
+
+const SERVER = [
+  ...hashes('core/versions', 30),
+  ...hashes('logical/secret', 20),
+  'logical/ssh/roles/a',
+  'logical/ssh/salt',
+];
+const APPS = hashes('logical/apps', 6);
+const SHORT_LIVED = {
+  'AppRole secret IDs': hashes('auth/approle/secret_id/role', 200),
+  'one-time passwords': hashes('logical/ssh/otp', 6),
+  'an empty namespace': ['assignment/allow_all', 'provider/default']
+    .map((key) => `namespaces/team/logical/identity/oidc_provider/${key}`)
+    .concat('namespaces/team/logical/identity/oidc_tokens/named_keys/default'),
+};
+
+/** Stores a backup with these storage keys, as the present executor or that of 0.3.0 does. */
+async function add(
+  store: MemoryStore,
+  age: number,
+  keys: readonly string[],
+  by: 'old' | 'new',
+): Promise<BackupManifest> {
+  const content = Buffer.concat([...SERVER, ...keys].sort().map((key) => stateEntry(key)));
+  const body = Buffer.concat([...pack(snapshotFiles({ stateBytes: 1, content, index: 100 - age }), 1)]);
+  const { contents, ...described } = describeArchive((await readState([body])).archive, 'static');
+  const counted = by === 'new' ? contents : contents && { ...contents, lasting: undefined };
+  const manifest = { ...backup(age * DAY), ...described, contents: counted };
+  store.bucket.put(manifest.key, body, manifest.finished);
+  store.bucket.put(manifestKey(manifest.key), Buffer.from(JSON.stringify(manifest)), manifest.finished);
+  return manifest;
+}
+
+/** Whether a run after this backup holds retention, whether its report has a doubt, and whether a later restore has one. */
+async function alarms(store: MemoryStore, made: BackupManifest): Promise<boolean[]> {
+  const policy = { abandonedAfter: DAY };
+  const { held, verdict } = await runMaintenance({
+    repository: repositoryIn(store),
+    policy,
+    made,
+    now: NOW,
+    signal,
+  });
+  const { doubts } = judge(await repositoryIn(store).list(signal), { now: NOW });
+  return [held !== undefined, verdict?.doubt !== undefined, doubts.length > 0];
+}
+
+const [NONE, ALL] = [false, true].map((each) => [each, each, each]);
+const mark = (store: MemoryStore, good: BackupManifest, bad: BackupManifest, more: object): void => {
+  const breaks = [{ kind: 'EntriesLost', firstBad: bad.key, keepsAll: false, ...more }];
+  store.bucket.put(`${good.key}.keep`, Buffer.from(JSON.stringify({ breaks })));
+};
+
+describe.each([
+  ['new', 'new'],
+  ['old', 'new'],
+  ['new', 'old'],
+  ['old', 'old'],
+] as const)('between a backup of the %s executor and one of the %s', (first, second) => {
+  test.each(Object.entries(SHORT_LIVED))('the end of %s is no loss', async (_what, keys) => {
+    const store = emptyStore();
+    await add(store, 3, keys, first);
+    await add(store, 2, keys, first);
+    await add(store, 1, [], second);
+    expect(await alarms(store, await add(store, 0, [], 'new'))).toEqual(NONE);
+  });
+
+  test('a lost engine is one, also beside credentials that grow', async () => {
+    const store = emptyStore();
+    await add(store, 2, APPS, first);
+    await add(store, 1, SHORT_LIVED['AppRole secret IDs'], second);
+    expect(await alarms(store, await add(store, 0, [], 'new'))).toEqual(ALL);
+  });
+});
+
+test.each([
+  ['AppRole secret IDs', { keepsAll: true }],
+  ['one-time passwords', { engine: { id: 'ssh', hasVanished: false } }],
+] as const)('the mark that an earlier executor has left for %s is removed', async (name, found) => {
+  const store = emptyStore();
+  const good = await add(store, 2, SHORT_LIVED[name], 'old');
+  mark(store, good, await add(store, 1, [], 'old'), found);
+  expect(await alarms(store, await add(store, 0, [], 'new'))).toEqual(NONE);
+  expect([`${good.key}.keep`, `${good.key}.counts`].map((key) => store.bucket.get(key))).toEqual([
+    undefined,
+    undefined,
+  ]);
+});
+
+test('a transit engine that has only its settings left has lost its key', async () => {
+  const store = emptyStore();
+  const settings = ['logical/transit/config/keys'];
+  await add(store, 1, [...settings, 'logical/transit/archive/a', 'logical/transit/policy/a'], 'new');
+  expect(await alarms(store, await add(store, 0, settings, 'new'))).toEqual(ALL);
+});
+
+test('the mark of an earlier executor for a true loss stays, also if the backup that showed it is gone and the engine was filled again', async () => {
+  const store = emptyStore();
+  const good = await add(store, 2, APPS, 'old');
+  mark(store, good, backup(DAY), { engine: { id: 'apps', hasVanished: false } });
+  expect(await alarms(store, await add(store, 0, APPS, 'new'))).toEqual(ALL);
+});

@@ -1,0 +1,110 @@
+/** Counts the snapshots of earlier releases again, where their manifests cannot be compared with later ones. */
+import {
+  describeArchive,
+  manifestSchema,
+  requireDescribed,
+  type BackupManifest,
+} from '../../archive/manifest.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import { canBeRecounted, isLegacy, lacksLastingCounts } from '../../history/earlier-releases.ts';
+import type { RetentionPlan } from '../../history/retention.ts';
+import type { Repository } from '../repository/repository.ts';
+import { sidecarKey } from '../repository/sidecars.ts';
+
+/** New counts of a backup, and the sidecar that stores them. */
+export interface Recount {
+  readonly kind: 'counts' | 'lasting';
+  readonly contents: BackupManifest['contents'];
+}
+
+/**
+ * The last backup before each upgrade from 0.1.0, and those on both sides of what seems to be a loss.
+ * @param older the backups of the same cluster before the verified one, oldest first
+ */
+export function toRecount(
+  { withLostData = [], breaks = [] }: RetentionPlan,
+  verified: BackupManifest,
+  older: readonly BackupManifest[],
+): BackupManifest[] {
+  const lastOld = older.filter((each, at) => isLegacy(each) && !isLegacy(older[at + 1] ?? verified));
+  const lost = new Set(withLostData);
+  const unsure = breaks.filter(({ kind, isOfLasting }) => kind === 'EntriesLost' && isOfLasting !== true);
+  const sides = new Set(unsure.flatMap(({ lastGood, firstBad = lastGood }) => [lastGood, firstBad]));
+  return [
+    ...[...lastOld, ...older.filter(({ key }) => lost.has(key))].filter(canBeRecounted),
+    ...[...older, verified].filter((each) => sides.has(each.key) && lacksLastingCounts(each)),
+  ];
+}
+
+/** Snapshots that one run reads to count them. Later runs continue with the rest. */
+const MAX_READS = 10;
+
+/** Reads snapshots to count them. The manifests of 0.1.0 list no engines and include cubbyholes, and those up to 0.3.0 include what expires. */
+export class Recounter {
+  /** The counts that were read from snapshots and are not stored yet, by key. */
+  readonly fresh = new Map<string, Recount>();
+  readonly #known = new Map<string, BackupManifest['contents']>();
+  readonly #repository: Repository;
+  readonly #signal: AbortSignal;
+  #reads = 0;
+
+  constructor(repository: Repository, signal: AbortSignal) {
+    this.#repository = repository;
+    this.#signal = signal;
+  }
+
+  /** Reads the counts that earlier runs have stored. */
+  async load(backups: readonly BackupManifest[]): Promise<void> {
+    for (const { key } of backups) {
+      const sidecar = { key, kind: 'counts' } as const;
+      const contents = await this.#repository.readJson(
+        sidecarKey(sidecar),
+        manifestSchema.shape.contents,
+        this.#signal,
+      );
+      if (contents !== undefined) this.#known.set(key, contents);
+    }
+  }
+
+  /** The backups with the best counts that are known. */
+  apply(backups: readonly ListedBackup[]): ListedBackup[] {
+    return this.withLastingCounts(backups).map((backup) => {
+      const contents = isLegacy(backup) ? this.#known.get(backup.key) : undefined;
+      return contents ? { ...backup, contents, legacyContents: backup.contents ?? contents } : backup;
+    });
+  }
+
+  /** The backups as the next listing has them. */
+  withLastingCounts(backups: readonly ListedBackup[]): ListedBackup[] {
+    return backups.map((backup) => {
+      const { kind, contents } = this.fresh.get(backup.key) ?? {};
+      return kind === 'lasting' ? { ...backup, contents } : backup;
+    });
+  }
+
+  /** Counts those of the backups that are not counted yet. Returns whether any count has changed. */
+  async count(backups: readonly ListedBackup[]): Promise<boolean> {
+    const before = this.fresh.size;
+    for (const backup of backups) {
+      if (this.#known.has(backup.key) || this.#reads >= MAX_READS) continue;
+      this.#reads += 1;
+      const contents = await this.#read(backup);
+      this.#known.set(backup.key, contents);
+      if (contents !== undefined)
+        this.fresh.set(backup.key, { kind: isLegacy(backup) ? 'counts' : 'lasting', contents });
+    }
+    return this.fresh.size > before;
+  }
+
+  async #read(manifest: BackupManifest): Promise<BackupManifest['contents']> {
+    const [repository, signal, { key }] = [this.#repository, this.#signal, manifest];
+    try {
+      const archive = await repository.verify(key, { signal });
+      requireDescribed(manifest, archive);
+      return describeArchive(archive, manifest.seal.type).contents;
+    } catch (error) {
+      if (await repository.isFaultOfObject(error, key, signal)) return undefined;
+      throw error;
+    }
+  }
+}
