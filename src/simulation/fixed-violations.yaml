@@ -1603,3 +1603,34 @@
       - { do: write, engine: secret, count: 3 }
       - { do: backUp }
       - { do: restore, row: 1, onTerminal: false, fromCopy: false, takesOver: false, diesAfter: 4 }
+
+- id: full-offer/unnamed-in-offer
+  says: Two engines are lost in one night, and the offer to accept does not name both.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 3 }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: disableEngines }
+      - { do: backUp }
+
+- id: same-verdict/plugin-takes-refused
+  says: After a backup from a clock that is ahead, the plugin offers it, while latest of the executor refuses.
+  history:
+    site: kubernetes
+    seed: 562445461
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUpWithWrongClock, hours: 3 }

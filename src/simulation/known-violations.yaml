@@ -1,24 +1,6 @@
 # The open faults of the product, each with a short history. See docs/contributing/simulation.md.
 # Play one: make simulate REPLAY=ID
 
-- id: same-verdict/plugin-takes-refused
-  says: After a backup from a clock that is ahead, the plugin offers it, while latest of the executor refuses.
-  needs: [backUpWithWrongClock]
-  history:
-    site: kubernetes
-    seed: 562445461
-    setup:
-      {
-        members: 1,
-        retention: { maxCount: 1 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
-    steps:
-      - { do: backUpWithWrongClock, hours: 3 }
-
 - id: ends/busy-operator
   says: After a backup from a clock that is a year ahead, a rotation of the seal key waits and polls without end.
   needs: [backUpWithWrongClock, rotateKey]
@@ -154,21 +136,6 @@
       - { do: wait, minutes: 75 }
       - { do: backUp }
       - { do: rotateKey, mislaysFile: false }
-
-- id: last-copy/unnamed-in-offer
-  says: The report of a backup lists no losses, so an acceptance gives up engines that its offer has not named.
-  needs: [[disableEngine, disableEngines]]
-  history:
-    site: servers
-    seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
-    steps:
-      - { do: write, engine: secret, count: 3 }
-      - { do: write, engine: apps, count: 1 }
-      - { do: backUp }
-      - { do: disableEngines }
-      - { do: backUp }
 
 - id: latest/clone-data
   says: A clone that has grown since its restore becomes latest.

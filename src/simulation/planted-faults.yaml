@@ -25,8 +25,8 @@
   says: Latest always refuses.
   plant:
     file: executor/repository/select.ts
-    replace: if (found === undefined) throw noBackup(
-    with: if (found !== null) throw noBackup(
+    replace: if (found === undefined) throw new LatestRefused(
+    with: if (found !== null) throw new LatestRefused(
   history: { site: servers, seed: 1, setup: *keepsAll, steps: [{ do: backUp }] }
 
 - id: retention/pin
@@ -207,3 +207,20 @@
     seed: 1
     setup: *keepsAll
     steps: [{ do: storeOutage }, { do: nights, count: 1 }, { do: repairStore }, { do: wait, minutes: 180 }]
+
+- id: full-offer/unnamed-in-offer
+  says: An offer to accept names only the largest loss.
+  plant:
+    file: history/retention-holds.ts
+    replace: 'key: newest.key, losses }'
+    with: 'key: newest.key, losses: losses.slice(0, 1) }'
+  history:
+    site: servers
+    seed: 1
+    setup: *keepsAll
+    steps:
+      - { do: write, engine: secret, count: 3 }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: disableEngines }
+      - { do: backUp }

@@ -4,12 +4,9 @@ import type { Run } from '../world/observations.ts';
 import { type Checker, some, type Violated } from './checker.ts';
 import { couldCompare } from './green-backup.ts';
 
-/**
- * An offer to accept a backup names each lost engine once, or counts it among those that did not fit. The acceptance lets retention delete
- * their last copies, so this belongs to `last-copy`. But the history can go on.
- */
+/** An offer to accept a backup names each lost engine once, or counts it among those that did not fit. */
 export const fullOffer: Checker = {
-  name: 'last-copy',
+  name: 'full-offer',
   start: (scene, violated) => ({
     observe(observation) {
       if (observation.type === 'run' && isOfProduction(observation.run) && couldCompare(scene))
