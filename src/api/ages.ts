@@ -9,6 +9,9 @@ const MONTHS =
 /** Those of them that are as usual for minutes. They count as minutes, with a warning. The others are refused. */
 const AMBIGUOUS = ['30m', '45m', '60m', '120m'];
 
+/** For a time for which nothing else keeps the only copy of some data. There, minutes are never usual. */
+export const NEVER_MINUTES: string[] = [];
+
 const NOT_MONTHS = 'm stands for minutes, not months';
 
 const spellings = (number: number | string, days: number | string): string =>
@@ -28,15 +31,16 @@ export function isAmbiguousAge(age = ''): boolean {
 /**
  * Why an age cannot be meant as it is written; undefined if it can.
  * @param name of the field or flag, for the message
+ * @param asMinutes the ages that count as minutes all the same
  */
-export function ageProblem(age: string | undefined, name: string): string | undefined {
-  return age !== undefined && MONTHS.test(age.trim()) && !isAmbiguousAge(age)
+export function ageProblem(age: string | undefined, name: string, asMinutes = AMBIGUOUS): string | undefined {
+  return age !== undefined && MONTHS.test(age.trim()) && !asMinutes.includes(age.trim())
     ? `${name}: "${age}" is refused, since ${NOT_MONTHS}: ${spellingsOf(age)}`
     : undefined;
 }
 
 /** The ages of a `retention` block, as they were written. */
-export type Ages = Readonly<Partial<Record<'maxAge' | 'minAge', string | undefined>>>;
+export type Ages = Readonly<Partial<Record<'maxAge' | 'minAge' | 'keepLostFor', string | undefined>>>;
 
 /** A warning for each ambiguous age, to follow the name of its field or flag. */
 export function ageWarnings(ages: Ages = {}): [name: keyof Ages, warning: string][] {
@@ -47,10 +51,10 @@ export function ageWarnings(ages: Ages = {}): [name: keyof Ages, warning: string
 }
 
 /** The field for an age. Only the API server refuses months: a stored resource with them stays readable, so that its backups continue. */
-export function ageSchema(description: string): z.ZodString {
+export function ageSchema(description: string, asMinutes = AMBIGUOUS): z.ZodString {
   const number = "int(self.split('m')[0])";
   return withRules(duration(description), {
-    rule: `self in ${JSON.stringify(AMBIGUOUS)} || !self.matches(r"${MONTHS.source}")`,
+    rule: `${asMinutes.length === 0 ? '' : `self in ${JSON.stringify(asMinutes)} || `}!self.matches(r"${MONTHS.source}")`,
     messageExpression: `'${NOT_MONTHS}: ${spellings('%d', '%d')}'.format([${number}, ${number} * 30, ${number}, ${number}])`,
     message: `${NOT_MONTHS}: write months in days, and minutes after the hours, which may be 0h`,
   });

@@ -1,7 +1,7 @@
 import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import { parseDuration, withoutDays } from '../base/units.ts';
-import { ageProblem, isAmbiguousAge } from './ages.ts';
+import { ageProblem, isAmbiguousAge, NEVER_MINUTES } from './ages.ts';
 import {
   hasRules,
   PIN,
@@ -25,8 +25,8 @@ function keepSetting(period: Period, name: string): Setting<number> & { readonly
 }
 
 /** It stays text, since `60m` may mean months and `1h` does not. */
-function parseAge(text: string, name: string): string {
-  const problem = ageProblem(text, name);
+function parseAge(text: string, name: string, asMinutes?: string[]): string {
+  const problem = ageProblem(text, name, asMinutes);
   if (problem !== undefined) throw new Failure('config', problem);
   parseDuration(text, name);
   return text;
@@ -76,7 +76,7 @@ export const RETENTION_SETTINGS = {
     field: 'spec.backup.retention.maxAge',
     description: 'delete backups that are older, like 168h or 30d; the newest is always kept',
     default: 'no limit',
-    parse: parseAge,
+    parse: (text, name) => parseAge(text, name),
   },
   minAge: {
     flag: 'min-age',
@@ -84,7 +84,18 @@ export const RETENTION_SETTINGS = {
     env: 'BACKUP_RETENTION_MIN_AGE',
     field: 'spec.backup.retention.minAge',
     description: "delete no backup that is younger, by the store's clock",
-    parse: parseAge,
+    parse: (text, name) => parseAge(text, name),
+  },
+  keepLostFor: {
+    flag: 'keep-lost-for',
+    value: 'DURATION',
+    // Earlier executors fail on a variable that begins like those of the other rules.
+    env: 'BACKUP_KEEP_LOST_FOR',
+    field: 'spec.backup.retention.keepLostFor',
+    description:
+      'a loss within single secrets engines keeps the last backup with that data this long, like 30d, and raises no alarm',
+    default: 'alarm until accepted',
+    parse: (text, name) => parseAge(text, name, NEVER_MINUTES),
   },
   keepHourly: keepSetting('hourly', 'hours'),
   keepDaily: keepSetting('daily', 'days'),
@@ -123,17 +134,20 @@ export const RETENTION_SETTING_NAMES = Object.keys(RETENTION_SETTINGS) as (keyof
 export function retentionSettings(
   retention: RetentionSpec,
   executorImage?: string,
-): Partial<Record<'maxCount' | 'maxAge' | 'retention', string | number | undefined>> {
+): Partial<Record<'maxCount' | 'maxAge' | 'keepLostFor' | 'retention', string | number | undefined>> {
   if (retentionProblem(retention, '', executorImage) !== undefined) return {};
-  const { maxCount } = retention;
+  // The executor of 0.3.0 refuses a block with a field that it does not know.
+  const { keepLostFor, ...known } = retention;
+  const lost = keepLostFor === undefined ? {} : { keepLostFor };
+  const { maxCount } = known;
   // The executor of 0.3.0 refuses an ambiguous age.
   const spell = (age: string): string =>
     executorImage !== undefined && isAmbiguousAge(age) ? `0h${age}` : withoutDays(age);
   const [maxAge, minAge] = [retention.maxAge, retention.minAge].map((age) => age && spell(age));
   // Kubernetes expands $(NAME) in variables.
   return hasRules(retention)
-    ? { retention: JSON.stringify({ ...retention, maxAge, minAge }).replaceAll('$', '\\u0024') }
-    : { maxCount, maxAge };
+    ? { ...lost, retention: JSON.stringify({ ...known, maxAge, minAge }).replaceAll('$', '\\u0024') }
+    : { ...lost, maxCount, maxAge };
 }
 
 /** A rule's flag as a variable, and a period without `KEEP`. Exact names only: scripts have variables of their own. */

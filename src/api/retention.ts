@@ -1,5 +1,13 @@
 import * as z from 'zod';
-import { ageProblem, ageSchema, ageWarnings, isAmbiguousAge, spellingsOf, type Ages } from './ages.ts';
+import {
+  ageProblem,
+  ageSchema,
+  ageWarnings,
+  isAmbiguousAge,
+  NEVER_MINUTES,
+  spellingsOf,
+  type Ages,
+} from './ages.ts';
 import { shaped, withRules } from './schema.ts';
 
 /** The periods of the calendar, shortest first. */
@@ -16,13 +24,17 @@ export const PIN = /^((.*\/)?[0-9]{8}T[0-9]{6}\.[0-9]{3}Z-[a-z-]+-[0-9a-f]{8}\.s
  * @param executorImage the pinned executor. An earlier one would take an ambiguous `maxAge` as minutes without a look at the backups
  */
 export function retentionProblem(
-  { maxAge = '', minAge }: Ages,
+  { maxAge = '', minAge, keepLostFor }: Ages,
   path = '',
   executorImage?: string,
 ): string | undefined {
   if (executorImage !== undefined && isAmbiguousAge(maxAge))
     return `${path}maxAge: "${maxAge}" may mean months, which a pinned executorImage may not check: ${spellingsOf(maxAge)}`;
-  return ageProblem(maxAge, `${path}maxAge`) ?? ageProblem(minAge, `${path}minAge`);
+  return (
+    ageProblem(maxAge, `${path}maxAge`) ??
+    ageProblem(minAge, `${path}minAge`) ??
+    ageProblem(keepLostFor, `${path}keepLostFor`, NEVER_MINUTES)
+  );
 }
 
 /** The part of `spec.backup` that has ages. */
@@ -76,6 +88,10 @@ export const retentionSchema = z.object({
     'Age after which backups are deleted, such as 168h or 30d. The latest one is always kept.',
   ).optional(),
   minAge: ageSchema("No younger backup is deleted, by the store's clock.").optional(),
+  keepLostFor: ageSchema(
+    'For teams that remove secrets engines on purpose: a loss within single engines keeps the last backup with that data for this long, such as 30d, and raises no alarm. Copies follow it, unless they set their own.',
+    NEVER_MINUTES,
+  ).optional(),
   keep: keepSchema
     .optional()
     .describe(

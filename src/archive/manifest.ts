@@ -65,6 +65,8 @@ export const manifestSchema = z.object({
   }),
   /** The OpenBaoCluster that made it: a clone of the cluster elsewhere has the same id, and may have backups in the same bucket. */
   origin: z.string().optional(),
+  /** The setting `keepLostFor` of its run. Restores and copies go by that of the newest backup. */
+  keepLostSeconds: z.number().positive().optional().catch(undefined),
   /** Its version when the backup was made; absent where the run was killed before it could write the manifest itself. */
   openbao: z.object({ version: line.optional() }),
   /** What the server is; absent for OpenBao. Versions of the two are not comparable. */

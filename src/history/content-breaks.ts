@@ -96,7 +96,12 @@ function compareEngines(
   const most = listed.size < MAX_LISTED_ENGINES ? 0 : ([...listed.values()].at(-1)?.entries ?? 0);
   return [...peaks].flatMap(([id, ofEngine]) => {
     const all = MEASURES.flatMap((measure) => {
-      const peak = ofEngine.get(measure) ?? sampleOf(backup, '', measure);
+      const peak = ofEngine.get(measure) ?? {
+        backup,
+        counts: { all: 0, lasting: 0 },
+        isListed: false,
+        kind: undefined,
+      };
       const sample = sampleOf(backup, id, measure, (basis) => Math.min(most, peak.counts[basis]));
       const { had, left } = changeOf(peak, sample);
       const isLost = left < had * LOST;

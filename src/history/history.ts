@@ -37,6 +37,8 @@ export interface Break {
   readonly evidence?: string | undefined;
   /** The secrets engine that it is about. `hasVanished` if only a restore can bring that one back. */
   readonly engine?: { readonly id: string; readonly hasVanished: boolean } | undefined;
+  /** Set if `keepLostFor` covers it: the key of the backup from which its time runs, and when that ends. */
+  readonly kept?: { readonly since: string; readonly until: Date };
   /** Set if the counts of what lasts show it. Earlier releases find a loss by all entries, also by those that expire. */
   readonly isOfLasting?: boolean | undefined;
   /** Set if only a mark shows it, whose backup has vanished. It is reported, but there is nothing to keep or to choose. */

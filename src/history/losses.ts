@@ -1,9 +1,10 @@
 /** What breaks have lost, in words. Whatever offers to accept a backup lists all of it: consent covers only what was shown. */
-import type { ReportedLoss } from '../api/losses.ts';
+import type { LossList, ReportedLoss } from '../api/losses.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import { describeEngine, type EngineKind } from '../archive/engine-kinds.ts';
 import type { ListedBackup } from './backup.ts';
 import type { Break } from './history.ts';
+import { isAlarm } from './kept-losses.ts';
 
 /** The first break of each engine, and of each other thing that is lacking. An engine can be lost in several steps. */
 export function oncePerEngine(breaks: readonly Break[]): Break[] {
@@ -19,7 +20,7 @@ function groupByEngine(breaks: readonly Break[]): Break[][] {
 export function listLosses(breaks: readonly Break[], newest: Pick<ListedBackup, 'key'>): ReportedLoss[] {
   return groupByEngine(breaks).flatMap(([first, ...later]) => {
     if (first === undefined) return [];
-    const { lacks, engine, lastGood, withData, isGone } = first;
+    const { lacks, engine, lastGood, withData, isGone, kept } = first;
     const name = nameOf(lastGood, newest.key);
     const again =
       engine && later.some(({ firstBad }) => firstBad !== first.firstBad) ? ', and more of it later' : '';
@@ -27,8 +28,21 @@ export function listLosses(breaks: readonly Break[], newest: Pick<ListedBackup, 
       what: lacks + again + (isGone === true ? `, whose last backup ${name} is no longer in the store` : ''),
       ...(engine && { engine: engine.id }),
       ...(withData.includes(lastGood) && { backup: name }),
+      ...(kept && { until: kept.until.toISOString() }),
     };
   });
+}
+
+/** The losses that `keepLostFor` covers; undefined if there are none. */
+export function listKeptLosses(
+  breaks: readonly Break[],
+  newest: Pick<ListedBackup, 'key'>,
+): LossList | undefined {
+  const losses = listLosses(
+    breaks.filter((each) => !isAlarm(each)),
+    newest,
+  );
+  return losses.length === 0 ? undefined : { losses };
 }
 
 /** What a count of an engine is about. */

@@ -5,6 +5,7 @@ import { isOrdinary, type ListedBackup } from './backup.ts';
 import { byScope, openRestores, restoredKey, type Break, type History } from './history.ts';
 import { findBreaks } from './breaks.ts';
 import type { Line, Viewpoint } from './line.ts';
+import { isAlarm } from './kept-losses.ts';
 import { listLosses } from './losses.ts';
 import type { Rule, Assessment } from './retention-reasons.ts';
 import { nameOf } from '../archive/backup-names.ts';
@@ -49,7 +50,7 @@ export function holdingBreaks(
 }
 
 /**
- * The first of these breaks as reports name it, with a list of all.
+ * The first of these breaks that needs a person, as reports name it. It lists all: an acceptance also ends those that `keepLostFor` covers.
  * @param further what else an acceptance ends
  */
 export function holdOf(
@@ -57,10 +58,16 @@ export function holdOf(
   newest: ListedBackup,
   further: readonly ReportedLoss[] = [],
 ): Hold | undefined {
-  const [first] = breaks;
+  const first = breaks.find(isAlarm);
   if (first === undefined) return undefined;
   const { kind, message, lastGood, isGone } = first;
-  const losses = [...listLosses(breaks, newest), ...further];
+  const losses = [
+    ...listLosses(
+      breaks.toSorted((a, b) => Number(isAlarm(b)) - Number(isAlarm(a))),
+      newest,
+    ),
+    ...further,
+  ];
   const more = losses.length > 1 ? `. Accepting gives up ${losses.length - 1} more` : '';
   const reason = kind === 'OtherServers' || kind === 'SharedFolder' ? 'OtherCluster' : kind;
   return { reason, message: message + more, ...(isGone !== true && { lastGood }), key: newest.key, losses };

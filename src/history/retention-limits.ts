@@ -19,6 +19,8 @@ export interface Limits {
   readonly ambiguousMaxAge?: string | undefined;
   /** Milliseconds for which no backup is deleted. */
   readonly minAge?: number | undefined;
+  /** Milliseconds for which a loss within single engines keeps its last good backup, in place of an alarm. */
+  readonly keepLostFor?: number | undefined;
   readonly keep?: Calendar | undefined;
   /** Keys of backups that are never deleted. */
   readonly pinned?: readonly string[] | undefined;
@@ -27,11 +29,13 @@ export interface Limits {
 /** The limits in a `retention` block. One that cannot be meant has none. */
 export function limitsOf(retention: RetentionSpec): Limits {
   if (retentionProblem(retention) !== undefined) return {};
-  const { maxAge, minAge, ...others } = retention;
+  const { maxAge, minAge, keepLostFor = '0s', ...others } = retention;
+  const period = parseDuration(keepLostFor, 'retention.keepLostFor');
   return {
     ...others,
     ...(maxAge !== undefined && { maxAge: parseDuration(maxAge, 'retention.maxAge') }),
     ...(isAmbiguousAge(maxAge) && { ambiguousMaxAge: maxAge }),
+    ...(period > 0 && { keepLostFor: period }),
     ...(minAge !== undefined && { minAge: parseDuration(minAge, 'retention.minAge') }),
   };
 }

@@ -1,10 +1,13 @@
+import type { LossList } from '../api/losses.ts';
 import { byKey } from '../base/paths.ts';
 import { manifestKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
 import type { Break, History, Past } from './history.ts';
 import { predecessorsOn } from './identity-breaks.ts';
+import { backupsDatingLosses, isOpenAt, keepLosses, keepLostForAt } from './kept-losses.ts';
 import { lineOf, type Line } from './line.ts';
+import { listKeptLosses, listLosses } from './losses.ts';
 import { inOrder, type StoredTimes } from './order.ts';
 import {
   holdingBreaks,
@@ -84,7 +87,9 @@ export interface Deletion extends Decision {
 export interface RetentionPlan {
   /** Why more is kept than the limits allow. */
   readonly held?: Hold;
-  /** All breaks that hold it. */
+  /** The losses that `keepLostFor` covers. */
+  readonly keptLosses?: LossList;
+  /** All breaks that keep backups. */
   readonly breaks?: readonly Break[];
   /** Whether the hold keeps all backups, and not just those in `withLostData`. */
   readonly holdsAll?: boolean;
@@ -109,8 +114,8 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     }));
     return planOf(all);
   }
-  const judged = judgeRun(stored, verified);
-  const { newest, line, breaks } = judged;
+  const judged = judgeRun(stored, verified, policy, now);
+  const { newest, line } = judged;
   const ruled = assessByRules(stored, newest, policy, now);
   const missing = findMissing(
     expectedBackups(withoutObject, line, grace),
@@ -134,17 +139,33 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     ...(ageInMonths && { ageInMonths }),
     ...planOf(hasLimit(policy) ? addSafeguards(assessed, judged, stored, policy) : assessed),
   };
-  const further = lossOfPredecessors(predecessorsOn(line, newest), breaks);
-  const ofMissing = holdOfMissing(missing, newest, further);
-  const held = holdOf(breaks, newest, ofMissing?.losses ?? further);
-  if (held !== undefined) {
-    const withLostData = [...new Set(breaks.flatMap(({ withData }) => withData))];
-    return { held, breaks, holdsAll: breaks.some(({ keepsAll }) => keepsAll), withLostData, ...plan };
-  }
-  return ofMissing === undefined ? plan : { held: ofMissing, holdsAll: false, ...plan };
+  return { ...findingsOf(judged, missing), ...plan };
 }
 
-function judgeRun(stored: StoredBackups, verified: BackupManifest): Judged {
+/**
+ * What a plan reports besides its decisions.
+ * @param missing keys of the snapshots that the rules would keep
+ */
+function findingsOf(
+  { newest, line, breaks }: Judged,
+  missing: readonly string[],
+): Omit<RetentionPlan, 'keep' | 'delete'> {
+  const further = lossOfPredecessors(predecessorsOn(line, newest), breaks);
+  const held =
+    holdOf(breaks, newest, holdOfMissing(missing, newest, further)?.losses ?? further) ??
+    holdOfMissing(missing, newest, [...listLosses(breaks, newest), ...further]);
+  const keptLosses = listKeptLosses(breaks, newest);
+  return {
+    ...(held && { held, holdsAll: breaks.some(({ keepsAll }) => keepsAll) }),
+    ...(keptLosses && { keptLosses }),
+    ...(breaks.length > 0 && {
+      breaks,
+      withLostData: [...new Set(breaks.flatMap(({ withData }) => withData))],
+    }),
+  };
+}
+
+function judgeRun(stored: StoredBackups, verified: BackupManifest, policy: Limits, now: Date): Judged {
   const { manifests, modified, past, failedChecks = new Map<string, string>(), damaged = [] } = stored;
   const newest: ListedBackup = { ...verified, stored: modified?.get(verified.key) };
   const others = manifests
@@ -153,13 +174,17 @@ function judgeRun(stored: StoredBackups, verified: BackupManifest): Judged {
   const history = { ...past, backups: [...others, newest].sort(byKey) };
   const ordered = orderOf(history.backups, newest, modified);
   const doubtful = new Set([...failedChecks.keys(), ...damaged]);
+  const line = lineOf(history, newest, stored);
+  const period = policy.keepLostFor ?? keepLostForAt(line.whole, newest);
+  const breaks = keepLosses(holdingBreaks(history, newest, stored, doubtful), line.whole, period);
   return {
     history,
     newest,
-    line: lineOf(history, newest, stored),
+    line,
     older: ordered.slice(0, ordered.indexOf(newest) + 1),
     good: ordered.findLast((each) => isOrdinary(each) && !doubtful.has(each.key)),
-    breaks: holdingBreaks(history, newest, stored, doubtful),
+    breaks: breaks.filter((each) => isOpenAt(each, now)),
+    datingLosses: backupsDatingLosses(breaks, now),
   };
 }
 
@@ -230,6 +255,8 @@ interface Judged {
   /** The last ordinary backup of that origin that is not in doubt. */
   readonly good: ListedBackup | undefined;
   readonly breaks: readonly Break[];
+  /** See {@link backupsDatingLosses}. */
+  readonly datingLosses: ReadonlySet<string>;
 }
 
 /** Adds the reasons that no limit overrides. */
@@ -239,7 +266,7 @@ function addSafeguards(
   stored: StoredBackups,
   policy: Limits,
 ): Assessment[] {
-  const { history, newest, line, older, good, breaks } = judged;
+  const { history, newest, line, older, good, breaks, datingLosses } = judged;
   const run = { ...stored, accepted: line.accepted };
   const [ofOtherServers, hasNewServers] = [
     lastOfOtherServers(older, newest, run),
@@ -250,7 +277,7 @@ function addSafeguards(
     ['Held', () => breaks[0]?.keepsAll === true],
     ['Verified', (key) => key === newest.key],
     ['LostData', (key) => withData.has(key)],
-    ['ShowsLoss', (key) => breaks.some(({ evidence }) => evidence === key)],
+    ['ShowsLoss', (key) => datingLosses.has(key) || breaks.some(({ evidence }) => evidence === key)],
     // The mark of a backup that has vanished would go with its manifest.
     [
       'ShowsLoss',

@@ -13,6 +13,7 @@ import { findBreaks } from './breaks.ts';
 import { enginesOf } from './counts.ts';
 import { wasTest, withoutLegacyCounts } from './earlier-releases.ts';
 import { predecessorsOn } from './identity-breaks.ts';
+import { isAlarm, isOpenAt, keepLosses, keepLostForAt } from './kept-losses.ts';
 import { byFinish, latestBackup, type LatestFilter } from './latest.ts';
 import { lineOf, sinceTakeOver, type Viewpoint } from './line.ts';
 import { isOtherLog } from './raft-log.ts';
@@ -61,9 +62,14 @@ export function judge(history: History, query: LatestQuery): Verdict {
   const backups = history.backups.filter(({ started }) => before === undefined || started < before);
   const past = { ...history, backups: backups.map(withoutLegacyCounts) };
   const chosen = isChosenLater(history, latest, query) ? { ...query, accepted: latest.key } : query;
-  const breaks = findBreaks(past, withoutLegacyCounts(latest), chosen);
   const line = lineOf({ ...history, backups }, latest, chosen);
-  const against = breaks.filter((each) => each.isGone !== true && !isRestoredSince(history, each, latest));
+  const found = findBreaks(past, withoutLegacyCounts(latest), chosen);
+  const breaks = keepLosses(found, line.whole, keepLostForAt(line.whole, latest)).filter((each) =>
+    isOpenAt(each, query.now),
+  );
+  const against = breaks.filter(
+    (each) => isAlarm(each) && each.isGone !== true && !isRestoredSince(history, each, latest),
+  );
   const restores = restoresAgainst(history, latest, query);
   const doubts = [
     ...doubtsOfRestores(history, latest, restores),

@@ -23,7 +23,7 @@ export async function stepAfterRecovery(
   const { settings, flags = {} } = input;
   // The secrets are back, which a store that cannot be listed must not hide.
   const verdict = await readVerdict(input).catch(() => undefined);
-  if (verdict?.latest === undefined) return undefined;
+  if (verdict?.latest === undefined || verdict.latest.keepLostSeconds !== undefined) return undefined;
   const backUp = ['backup-executor backup', ...flagWords(flagsAmong(flags, OF_BACKUP))].join(' ');
   const hold = holdIn(verdict);
   if (hold?.losses.some(({ engine }) => engine !== undefined && mountId.startsWith(engine)) === true) {

@@ -1,7 +1,7 @@
-import { backupsWithLostData, describeLosses } from '../../api/losses.ts';
+import { backupsWithLostData, describeLosses, type LossList } from '../../api/losses.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { shellWord } from '../../base/shell.ts';
-import { joinWords, paragraph, toned, words, type Words } from '../../base/words.ts';
+import { field, joinWords, paragraph, toned, words, type Words } from '../../base/words.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import type { Hold } from '../../history/retention-holds.ts';
 import type { GivenFlags } from '../config/settings.ts';
@@ -35,10 +35,34 @@ export function explainHold(hold: Hold, settings: Settings, holdsAll = true, fla
       `  ${howToGetBack(hold)}`,
       `  If you need none of that, ${howToAccept(key, settings)}`,
       ...(isMissing ? [] : ['  Retention then deletes all older backups that exceed its limits.']),
+      ...(mayBeRoutine(hold) && !holdsAll ? [paragraph('  ', ROUTINE)] : []),
       ...(acceptedBackup === undefined ? [] : [uncovered]),
     ],
     '\n',
   );
+}
+
+/** What an alarm says of `keepLostFor`. */
+const ROUTINE = words`If engines are removed on purpose here, set ${field('spec.backup.retention.keepLostFor')} to 30d, for example: their last backup is then kept for that long, without an alarm.`;
+
+/** Whether `keepLostFor` would have covered the first loss of a hold. */
+export function mayBeRoutine({ losses: [first] = [] }: LossList): boolean {
+  return first?.engine !== undefined && first.until === undefined;
+}
+
+/**
+ * The losses that `keepLostFor` covers; nothing if there are none.
+ * @param newest key of the backup that lacks them
+ */
+export function explainKeptLosses(
+  kept: LossList | undefined,
+  newest: string,
+  settings: Settings,
+  flags: GivenFlags = {},
+): Words[] {
+  if (kept === undefined) return [];
+  const losses = describeLosses(kept, (older) => compareCommand(older, newest, settings, flags));
+  return [words`The newest backup lacks data, whose last backups are kept for a time:\n${losses}`];
 }
 
 /** The lines of all that accepting a backup gives up, with the commands that name the paths. */

@@ -94,7 +94,7 @@ export const SETTINGS_TOPICS: readonly SettingsTopic[] = [
     summary: 'which backups are kept: --max-count, --keep-daily, --pin',
     details:
       'Without a limit or a period, nothing is deleted. If a backup lacks data that an earlier one has, retention is held: the earlier ' +
-      'one stays until you accept the later one with --accepted-backup.',
+      'one stays until you accept the later one with --accepted-backup, or for the time of --keep-lost-for.',
     settings: [...RETENTION_SETTING_NAMES, 'acceptedBackup', 'abandonedAfter'],
     examples: [
       {

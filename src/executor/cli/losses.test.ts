@@ -60,7 +60,9 @@ test('of 200 engines that are lost at once, each place names as many as fit, and
 
   const { text } = describeRun({ report, settings: {}, env: {}, scheduled: true, took: 0 });
   const [, more] =
-    /; and (\d+) more\. To see the paths: backup-executor compare \w+ \w+ --seal-file=FILE$/.exec(text) ?? [];
+    /; and (\d+) more\. .* set --keep-lost-for\. To see the paths: backup-executor compare \w+ \w+ --seal-file=FILE$/.exec(
+      text,
+    ) ?? [];
   expect(text.split('last in backup').length - 1 + Number(more)).toBe(200);
 
   const { stderr } = await execute(['restore', ...folder.flags], { env });
@@ -108,3 +110,31 @@ test.each([
     expect((await listed(folder)).held !== undefined).toBe(isHeld);
   },
 );
+
+test('the alarm for a lost engine mentions the setting, and with it list shows the loss without one', async () => {
+  using folder = new Folder();
+  const good = folder.add(3, 'other:90 a:9');
+  folder.add(2, 'other:90');
+  const list = async (): Promise<string> => (await execute(['list', ...folder.flags])).stdout;
+  expect(await list()).toContain('set --keep-lost-for to 30d');
+  folder.add(1, 'other:90', { keepLostSeconds: 30 * 86_400 });
+  expect(await list()).toMatch(
+    new RegExp(`\\(UUID a\\), last in backup ${good.id}, which is kept until \\d{4}-`),
+  );
+  expect(await list()).not.toContain('Retention is held');
+  expect(await listed(folder)).toMatchObject({ keptLosses: { losses: [{ engine: 'a' }] } });
+});
+
+test.each(['6m', '60m'])('--keep-lost-for=%s is refused, since months may be meant', async (age) => {
+  using folder = new Folder();
+  const { code, stderr } = await execute([
+    'prune',
+    ...folder.flags,
+    '--max-count=1',
+    `--keep-lost-for=${age}`,
+  ]);
+  expect([code, stderr]).toEqual([
+    2,
+    expect.stringContaining(`--keep-lost-for: "${age}" is refused, since m stands for minutes`),
+  ]);
+});

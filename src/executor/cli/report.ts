@@ -42,6 +42,7 @@ const ESSENTIAL = [
   'server',
   'inventory',
   'verdict',
+  'keptLosses',
   'recent',
 ];
 
@@ -115,11 +116,15 @@ const MAX_LOSSES = 20;
 
 /** The report with one loss less each time, down to one. They matter more than `recent`, which only repeats the backup by then. */
 function withFewerLosses(whole: ExecutorReport): ExecutorReport[] {
-  const { held, backup, recent } = whole;
-  if (held?.losses === undefined) return [];
+  const { held, keptLosses, backup, recent } = whole;
+  const count = Math.min((held ?? keptLosses)?.losses?.length ?? 0, MAX_LOSSES);
   const report = { ...whole, recent: backup === undefined ? recent : undefined };
-  const count = Math.min(held.losses.length, MAX_LOSSES);
-  return Array.from({ length: count }, (_none, at) => ({ ...report, held: firstLosses(held, count - at) }));
+  return Array.from({ length: count }, (_none, at) => ({
+    ...report,
+    held: held && firstLosses(held, count - at),
+    // A hold lists them too.
+    keptLosses: keptLosses && firstLosses(keptLosses, held ? 0 : count - at),
+  }));
 }
 
 function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {

@@ -64,8 +64,8 @@ export function ambiguousAges(settings: Settings, nameOf: (name: string) => Word
 }
 
 /** The `retention` block, with the single limits that override it. */
-function blockOf({ retention, maxCount, maxAge, minAge }: Settings): RetentionSpec {
-  return { ...retention, ...given({ maxCount, maxAge, minAge }) };
+function blockOf({ retention, maxCount, maxAge, minAge, keepLostFor }: Settings): RetentionSpec {
+  return { ...retention, ...given({ maxCount, maxAge, minAge, keepLostFor }) };
 }
 
 function calendarOf(settings: Settings): Calendar {

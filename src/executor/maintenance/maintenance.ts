@@ -45,6 +45,7 @@ export interface MaintenanceInput {
 
 /** What maintenance did. */
 export interface MaintenanceResult extends Pick<RetentionPlan, 'holdsAll'> {
+  readonly keptLosses?: RetentionPlan['keptLosses'];
   /** Keys of backups that retention deleted. */
   readonly deleted: readonly string[];
   /** Keys of snapshots whose runs were killed before they could write the manifest; it is written now. */
@@ -146,11 +147,17 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
   return {
     ...done,
     deleted: done.deleted.sort(),
-    held: plan?.held,
-    holdsAll: plan?.holdsAll ?? false,
+    ...findingsIn(plan),
     ...(catalogue && describeRest(catalogue, done.deleted, input, await changes)),
     ...(failures[0] === undefined ? {} : { failure: failures[0] }),
   };
+}
+
+function findingsIn({ held, holdsAll = false, keptLosses }: Partial<RetentionPlan> = {}): Pick<
+  MaintenanceResult,
+  'held' | 'holdsAll' | 'keptLosses'
+> {
+  return { held, holdsAll, keptLosses };
 }
 
 /** The backup that is about to be restored may exceed the limits, and an invalid rule may be meant to keep any backup. */

@@ -30,11 +30,11 @@ export function contentsOf(engines: string, certificates = 0): NonNullable<Backu
 export function run(
   days: readonly Day[],
   accepted?: number,
-  { maxAge = 0, addresses = [] as string[] } = {},
-): { kept: number[]; held: RetentionPlan['held'] } {
+  { maxAge = 0, addresses = [] as string[], pinned = [] as string[] } = {},
+): { kept: number[]; held: RetentionPlan['held']; keptLosses?: RetentionPlan['keptLosses'] } {
   let manifests: BackupManifest[] = [];
   let marks: BreakMark[] = [];
-  let held: RetentionPlan['held'];
+  let last: RetentionPlan | undefined;
   for (const [day, each] of days.entries()) {
     const started = new Date(day * DAY);
     const changes = typeof each === 'string' ? { contents: contentsOf(each) } : each;
@@ -54,11 +54,11 @@ export function run(
       marks,
       accepted: accepted === undefined ? '' : keyOf(accepted),
     };
-    const plan = planWithMarks(stored, { maxCount: 2, maxAge, abandonedAfter: DAY }, started);
+    const plan = planWithMarks(stored, { maxCount: 2, maxAge, pinned, abandonedAfter: DAY }, started);
     manifests = manifests.filter(({ key }) => plan.keep.some((kept) => kept.key === key));
-    [held, marks] = [plan.held, marksAfter(plan, marks)];
+    [last, marks] = [plan, marksAfter(plan, marks)];
   }
-  return { kept: manifests.map(({ raft }) => raft.index), held };
+  return { kept: manifests.map(({ raft }) => raft.index), held: last?.held, keptLosses: last?.keptLosses };
 }
 
 /** The same day several times. */

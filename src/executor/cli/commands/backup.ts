@@ -83,6 +83,7 @@ export const backupCommand: Command = {
       kind,
       maySaveSurvivor: kind === 'manual' && settings.jobName === undefined,
       origin,
+      stated: policy.keepLostFor === undefined ? {} : { keepLostSeconds: policy.keepLostFor / 1_000 },
       version,
       now,
       log,
@@ -159,6 +160,7 @@ function dataOf(
     },
     withoutLeader,
     held: done.held,
+    keptLosses: done.keptLosses,
     verdict: done.verdict,
     inventory: done.inventory,
     recent: done.recent,
@@ -193,6 +195,9 @@ function textOf(
       ...count(done.deleted, 'old backups deleted'),
       ...count(done.adopted, 'manifests written for runs that were killed'),
       ...count(done.swept, 'abandoned uploads aborted'),
+      ...(done.keptLosses?.losses === undefined
+        ? []
+        : [`  losses whose last backup is kept for a time: ${done.keptLosses.losses.length} (see list)`]),
       ...remarks,
     ],
     '\n',

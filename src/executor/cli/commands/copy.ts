@@ -75,7 +75,15 @@ export const copyCommand: Command = {
       totalOf(copy, destination.url, isTerminal),
     ];
     return {
-      data: { copy, held: done.held, dryRun, copied: done.copied, deleted: done.deleted, notes: done.notes },
+      data: {
+        copy,
+        held: done.held,
+        keptLosses: done.keptLosses,
+        dryRun,
+        copied: done.copied,
+        deleted: done.deleted,
+        notes: done.notes,
+      },
       text: joinWords(lines, '\n'),
       ...(failure && { failure }),
     };

@@ -2,9 +2,11 @@ import type { RetentionPlan } from '../../../history/retention.ts';
 import { judge, mayBeAccepted, type Verdict } from '../../../history/verdict.ts';
 import { backupListing } from '../../../api/backup-rows.ts';
 import type { Choice } from '../../../api/candidates.ts';
+import type { LossList } from '../../../api/losses.ts';
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import { shellWord } from '../../../base/shell.ts';
 import { joinWords, note, type Words } from '../../../base/words.ts';
+import { listKeptLosses } from '../../../history/losses.ts';
 import { hasLimit } from '../../../history/retention-limits.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
@@ -20,7 +22,7 @@ import { hiderHint } from '../../repository/unlisted.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command, type CommandInput } from '../command.ts';
 import { offerChoice } from '../choice.ts';
 import { flagsAmong, flagWords, nameIn } from '../command-words.ts';
-import { explainHold } from '../explain-hold.ts';
+import { explainHold, explainKeptLosses } from '../explain-hold.ts';
 import { listNotes, listRows } from '../list-rows.ts';
 
 /** `list`: shows the backups of a cluster. */
@@ -60,9 +62,11 @@ export const listCommand: Command = {
     const verdict = judge(catalogue, viewer);
     const rows = listRows(catalogue, viewer, verdict, plan);
     const refusal = plan && planRefusal(plan);
+    const keptLosses = keptIn(verdict, plan);
     const notes = [
       ...listNotes(catalogue, viewer, verdict),
       ...holdNote(verdict, plan, input),
+      ...explainKeptLosses(keptLosses, verdict.latest?.key ?? '', settings, input.flags),
       ...(refusal ? [refusal.words] : []),
       ...(await notesOnFolder(
         repository,
@@ -77,6 +81,7 @@ export const listCommand: Command = {
         inventory: summarizeBackups(catalogue, viewer, { changes, verdict }),
         verdict: reported,
         held: listedHold(verdict),
+        keptLosses,
         recent: newestOf(backups, now(), settings.origin),
         ...(settings.quiet !== true && { backups }),
         unusable: catalogue.unusable.map(({ key, reason }) => ({ key, reason })),
@@ -123,6 +128,10 @@ function holdNote(
   // Accepting an empty successor would hide the cluster with the secrets.
   const isWithheld = verdict.predecessors.length > 0 && !mayBeAccepted(verdict);
   return hold === undefined || isWithheld ? [] : [explainHold(hold, settings, holdsAll, flags)];
+}
+
+function keptIn({ latest, breaks }: Verdict, plan: RetentionPlan | undefined): LossList | undefined {
+  return plan === undefined ? latest && listKeptLosses(breaks, latest) : plan.keptLosses;
 }
 
 function choiceIn(verdict: Choice | undefined, input: CommandInput): Words[] {

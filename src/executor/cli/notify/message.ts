@@ -6,7 +6,7 @@ import { sentence } from '../../../base/failure.ts';
 import { formatBytes, parseDuration } from '../../../base/units.ts';
 import type { GivenFlags } from '../../config/settings.ts';
 import { predecessorAlarm } from '../../repository/predecessor.ts';
-import { compareCommand } from '../explain-hold.ts';
+import { compareCommand, mayBeRoutine } from '../explain-hold.ts';
 
 /** A run that has ended. */
 export interface NotifiedRun {
@@ -107,11 +107,14 @@ const MAX_HOLD = MAX_TEXT - 350;
 function describeHold(held: ReportedHold, { settings, flags = {} }: NotifiedRun): string {
   const start = `retention is held: ${held.message}`;
   const { losses = [] } = held;
+  const setting =
+    settings.jobName === undefined ? `--${SETTINGS.keepLostFor.flag}` : SETTINGS.keepLostFor.field;
+  const routine = mayBeRoutine(held) ? ` If engines are removed on purpose, set ${setting}.` : '';
   const textWith = (count: number): string => {
     const list = firstLosses(held, count);
     const commands = backupsWithLostData(list).map((id) => compareCommand(id, held.key, settings, flags));
     const paths = commands.length === 0 ? '' : ` To see the paths: ${commands.join('; ')}`;
-    return `${start}. It lacks: ${lossesInOneLine(list)}.${paths}`;
+    return `${start}. It lacks: ${lossesInOneLine(list)}.${routine}${paths}`;
   };
   let count = 1;
   while (count < losses.length && textWith(count + 1).length <= MAX_HOLD) count += 1;

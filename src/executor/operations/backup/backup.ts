@@ -36,6 +36,8 @@ export interface BackupInput {
   readonly maySaveSurvivor?: boolean;
   /** For the manifest. */
   readonly origin: string | undefined;
+  /** What else the manifest stores of the run's settings. */
+  readonly stated?: Pick<BackupManifest, 'keepLostSeconds'>;
   /** Version of this program, for the manifest. */
   readonly version: string;
   readonly now: () => Date;
@@ -178,6 +180,7 @@ async function storeBackup(
     ...describeArchive(archive, seal.type),
     cluster: { id: clusterId, name: health.clusterName ?? '' },
     ...(origin === undefined ? {} : { origin }),
+    ...input.stated,
     openbao: { version: health.version },
     product: health.product,
     started,

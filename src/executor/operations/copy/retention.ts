@@ -24,6 +24,7 @@ const PINS_OF_COPY = 'the retention of the copy';
 export interface Retained {
   readonly held?: RetentionPlan['held'];
   readonly holdsAll?: RetentionPlan['holdsAll'];
+  readonly keptLosses?: RetentionPlan['keptLosses'];
   /** The backups that it has now. */
   readonly backups: readonly ListedBackup[];
   readonly deleted: readonly string[];
@@ -54,13 +55,14 @@ export async function previewCopy(
   const refusal = planRefusal(plan, PINS_OF_COPY);
   const kept = wantedKeys(run, wanted);
   const deleted = refusal ? [] : plan.delete.map(({ key }) => key).filter((key) => !kept.has(key));
-  const { held, holdsAll } = plan;
+  const { held, holdsAll, keptLosses } = plan;
   return {
     backups: to.backups,
     deleted,
     notes: [],
     held,
     holdsAll,
+    keptLosses,
     failure: refusal && retentionFailure(refusal),
   };
 }
@@ -148,13 +150,14 @@ export async function retainCopy(run: Transfer & CopyPlanning, done: Copied): Pr
   const damaged = damagedIn(checked);
   const gone = new Set([...deleted, ...damaged.map(({ key }) => key)]);
   const backups = checked.catalogue.backups.filter(({ key }) => !gone.has(key));
-  const { held, holdsAll } = checked.plan;
+  const { held, holdsAll, keptLosses } = checked.plan;
   return {
     backups,
     deleted: deleted.sort(),
     notes,
     held,
     holdsAll,
+    keptLosses,
     failure: damageFailure(run, damaged) ?? failure ?? unusableFailure(run, checked.catalogue),
   };
 }

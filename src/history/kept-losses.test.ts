@@ -1,0 +1,91 @@
+import { expect, test } from '@jest/globals';
+import { aManifest } from '../archive/testing/manifest.ts';
+import { EMPTY_PAST } from './history.ts';
+import { wantedInCopy } from './retention.ts';
+import { contentsOf, DAY, keyOf, run, times, type Day } from './testing/days.ts';
+import { judge } from './verdict.ts';
+
+const [BOTH, ONE] = ['a:90 branch:9', 'a:90'];
+const keeping = (engines: string, days = 5) => ({
+  contents: contentsOf(engines),
+  keepLostSeconds: days * 86_400,
+});
+const lostFor = (days: number): Day[] => [keeping(BOTH), keeping(BOTH), ...times(days, keeping(ONE))];
+
+test('the last backup with a lost engine is kept for that long after the first without it, and nothing is held', () => {
+  const until = new Date(7 * DAY).toISOString();
+  expect(run(lostFor(5))).toEqual({
+    kept: [1, 2, 5, 6],
+    keptLosses: {
+      losses: [{ what: expect.stringContaining('UUID branch'), engine: 'branch', backup: keyOf(1), until }],
+    },
+  });
+  expect(run(lostFor(6))).toEqual({ kept: [2, 6, 7] });
+  expect(run(lostFor(7))).toEqual({ kept: [7, 8] });
+});
+
+test('a loss from before the setting is kept for the whole time too', () => {
+  const before = [BOTH, ...times(20, ONE)];
+  expect(run(before).held?.reason).toBe('EntriesLost');
+  expect(run([...before, ...times(5, keeping(ONE))])).toMatchObject({
+    kept: [0, 21, 24, 25],
+    held: undefined,
+  });
+  expect(run([...before, ...times(7, keeping(ONE))]).kept).toEqual([26, 27]);
+});
+
+test('without the setting again, a loss that is still kept is an alarm', () => {
+  expect(run([...lostFor(2), ONE]).held).toMatchObject({ reason: 'EntriesLost', lastGood: keyOf(1) });
+});
+
+test('a loss that has ended does not begin again because a pin keeps an older backup with its data', () => {
+  for (let days = 6; days < 20; days += 1) {
+    const { kept, ...reported } = run(lostFor(days), undefined, { pinned: [keyOf(0)] });
+    expect([kept, reported]).toEqual([[0, 2, days, days + 1], {}]);
+  }
+});
+
+test('with an engine removed every day, no more backups are kept than the time needs', () => {
+  const days = Array.from({ length: 40 }, (_none, day) => keeping(`a:90 b${day}:5`));
+  const { kept, held, keptLosses } = run(days);
+  expect([kept.length, held, keptLosses?.losses?.length]).toEqual([6, undefined, 5]);
+});
+
+test('a break of the whole cluster stays an alarm, with the engines that went with it', () => {
+  const { held, kept } = run([keeping('a:900 b:9'), ...times(9, keeping('b:9'))]);
+  expect(kept).toHaveLength(10);
+  expect(held?.losses.map(({ engine, until }) => [engine, until])).toEqual([
+    [undefined, undefined],
+    ['a', undefined],
+  ]);
+});
+
+test('an offer to accept another break lists the kept losses, which it ends too', () => {
+  const { held } = run([...lostFor(2), { ...keeping(ONE), raft: { index: 1, term: 1 } }]);
+  expect(held).toMatchObject({ reason: 'LogWentBack', losses: [{}, { engine: 'branch' }] });
+});
+
+const backups = lostFor(4).map((day, at) => {
+  const time = new Date(at * DAY);
+  return aManifest({
+    key: keyOf(at),
+    raft: { index: at, term: 1 },
+    started: time,
+    finished: time,
+    ...(day as object),
+  });
+});
+
+test('latest is not refused, also on a machine that does not have the setting', () => {
+  const { doubts, breaks } = judge({ ...EMPTY_PAST, backups }, { now: new Date(5 * DAY) });
+  expect([doubts, breaks.map(({ lastGood }) => lastGood)]).toEqual([[], [keyOf(1)]]);
+});
+
+test.each([
+  ['that of the backups', undefined, [1, 2, 5]],
+  ['its own', DAY, [2, 5]],
+])('a copy keeps the last good backup for a time: %s', (_what, keepLostFor, days) => {
+  const lists = { source: backups, copy: [], past: EMPTY_PAST, latest: backups.at(-1) };
+  const wanted = wantedInCopy(lists, { maxCount: 1, keepLostFor, abandonedAfter: DAY }, new Date(5 * DAY));
+  expect(wanted.map(({ key }) => key)).toEqual(days.map(keyOf));
+});
