@@ -72,6 +72,14 @@ test.each([
   expect(finding?.message.split('\n').at(-1)).toBe(`${ACCEPT} --namespace=team`);
 });
 
+test('an acceptance without a hold also gives up what keepLostFor keeps', () => {
+  const predecessor = { count: 8, backup: 'old.snap', time: '2026-12-10T03:00:00Z' };
+  const lastSuccess = { key: keyOfDay(18), kind: 'scheduled', time: '', bytes: 1 };
+  const keptLosses = { losses: HELD_FOR_TWO.losses };
+  const [finding] = predecessorFinding({ predecessor, lastSuccess, keptLosses }, names);
+  expect(finding?.message).toMatch(/- all data of the earlier.*\n- a KV engine.*\n- a transit engine/);
+});
+
 function afterRecovery(status: 'True' | 'False', isNew: boolean, spec = {}) {
   const conditions = [{ type: 'RetentionHeld', status }];
   const cluster = {
@@ -96,4 +104,18 @@ test('without a hold, only an engine that was enabled again needs a backup and t
     { commands: ['kubectl openbao backup bao --wait', 'kubectl openbao status bao'] },
   ]);
   expect(afterRecovery('False', false)).toEqual([]);
+});
+
+test('with keepLostFor, a recovered engine needs nothing more', () => {
+  const spec = { backup: { retention: { keepLostFor: '30d' } } };
+  expect([afterRecovery('True', true, spec), afterRecovery('False', true, spec)]).toEqual([[], []]);
+});
+
+test.each([
+  [HELD_FOR_TWO.losses, true],
+  [[{ what: 'the data of another cluster' }], false],
+])('the alarm mentions keepLostFor only for losses within engines', (losses, isMentioned) => {
+  const status = { retentionHeld: { ...HELD_FOR_TWO, losses } };
+  for (const text of [linesOf(status)?.[0], adviceOnHold(status, 'bao')[0]?.says])
+    expect(text?.includes('spec.backup.retention.keepLostFor')).toBe(isMentioned);
 });

@@ -13,13 +13,16 @@ interface Hold extends LossList {
 }
 
 /** The part of `status.backup` with the holds. */
-type Holds = Pick<BackupStatus, 'retentionHeld' | 'copies'>;
+type Holds = Pick<BackupStatus, 'retentionHeld' | 'keptLosses' | 'copies'>;
 
-/** One annotation accepts a backup in the first store and in all copies. A loss counts for the first of them that has it. */
-function holdsIn({ retentionHeld, copies = [] }: Holds): Hold[] {
+/**
+ * One annotation accepts a backup in the first store and in all copies. A loss counts for the first of them that has it. The
+ * acceptance also ends what `keepLostFor` covers, which a hold lists already.
+ */
+function holdsIn({ retentionHeld, keptLosses, copies = [] }: Holds, backup: string): Hold[] {
   const all: Hold[] = [
-    ...(retentionHeld ? [retentionHeld] : []),
-    ...copies.flatMap(({ name, retentionHeld: held }) => (held ? [{ ...held, copy: name }] : [])),
+    retentionHeld ?? { backup, ...keptLosses },
+    ...copies.map((each) => ({ ...(each.retentionHeld ?? { backup, ...each.keptLosses }), copy: each.name })),
   ];
   return all.map((hold, index) => {
     const earlier = all
@@ -51,7 +54,7 @@ export function acceptanceOffer(
   accepted: { readonly cluster: string; readonly backup: string },
   alternatives: readonly Action[] = [],
 ): Pick<Advice, 'givenUp' | 'actions'> {
-  const holds = holdsIn(status);
+  const holds = holdsIn(status, accepted.backup);
   const losses = holds.flatMap((hold) => hold.losses ?? []);
   // The stores mostly have the same losses, so their numbers do not add up.
   const moreLosses = Math.max(0, ...holds.map((hold) => hold.moreLosses ?? 0));
@@ -63,4 +66,11 @@ export function acceptanceOffer(
       action('acceptBackup', accepted),
     ],
   };
+}
+
+/** A sentence, with a space after it, on the setting that would have spared this alarm; empty if it would not. */
+export function remarkOnKeepLostFor({ losses = [] }: LossList): string {
+  return losses.some(({ engine, until }) => engine !== undefined && until === undefined)
+    ? 'If secrets engines are removed routinely, spec.backup.retention.keepLostFor keeps their last backup without an alarm. '
+    : '';
 }

@@ -4,7 +4,7 @@ import { hasSeveralPredecessors, successorBackup, type BackupStatus } from '../h
 import { BACKUPS_INTACT, isRecentLoss, type Loss } from '../health/intact.ts';
 import type { Finding } from '../kube/conditions.ts';
 import type { ClusterNames } from '../model/names.ts';
-import { acceptanceOffer } from './acceptance.ts';
+import { acceptanceOffer, remarkOnKeepLostFor } from './acceptance.ts';
 import { action } from './actions.ts';
 import { conditionMessage, type Advice } from './advice.ts';
 
@@ -40,7 +40,7 @@ export function retentionFinding(
   const says =
     reason === 'SnapshotsMissing'
       ? `${cause}. If those backups are no longer needed, ${run}`
-      : `${cause}. ${kept}. If its data is right, ${run}`;
+      : `${cause}. ${kept}. ${remarkOnKeepLostFor(retentionHeld)}If its data is right, ${run}`;
   const message = conditionMessage({ says, ...offer }, namespace);
   return [{ type, status: 'True', reason: reason as Finding['reason'], message }];
 }
@@ -75,11 +75,10 @@ export function predecessorChoice(status: BackupStatus, cluster: string): Advice
   // Keeping the present data accepts a backup of it, so there has to be one.
   if (backup === undefined) return { says, actions: [restoreIt, action('backUp', { cluster })] };
   const what = `all data of the earlier cluster${areSeveral ? 's' : ''}: retention may then delete ${predecessor.count} backup(s) of it`;
-  return {
-    says,
-    givenUp: { losses: [{ what }] },
-    ...acceptanceOffer(status, { cluster, backup }, [restoreIt]),
-  };
+  const { givenUp = {}, actions } = acceptanceOffer(status, { cluster, backup }, [restoreIt]);
+  // The losses of a hold include the predecessor.
+  const own = status.retentionHeld?.losses === undefined ? [{ what }] : [];
+  return { says, givenUp: { ...givenUp, losses: [...own, ...(givenUp.losses ?? [])] }, actions };
 }
 
 /** Whether backups have recently vanished or changed. A cluster that never lost one has no such condition. */

@@ -10,7 +10,8 @@ import { BACKUPS_INTACT } from '../health/intact.ts';
 import { LIST_BACKUPS } from '../health/losses.ts';
 import { isTrue } from '../kube/conditions.ts';
 import type { Stored } from '../kube/object.ts';
-import { acceptanceOffer } from './acceptance.ts';
+import { shownSpecOf } from '../model/shown-spec.ts';
+import { acceptanceOffer, remarkOnKeepLostFor } from './acceptance.ts';
 import { action, type Action } from './actions.ts';
 import type { Advice } from './advice.ts';
 import { actionsToFixLogin, LOGIN_REASONS } from './backup-login.ts';
@@ -131,7 +132,7 @@ export function adviceOnHold(status: BackupStatus, cluster: string): Advice[] {
         ];
   const says =
     `Retention is held: ${message}. If data was lost, recover a folder or an engine, or restore everything, from ` +
-    `${from}. Run the last command only if the present data is right: it lets retention delete the old data.`;
+    `${from}. ${remarkOnKeepLostFor(status.retentionHeld)}Run the last command only if the present data is right: it lets retention delete the old data.`;
   return [{ says, ...acceptanceOffer(status, { cluster, backup }, repairs) }];
 }
 
@@ -208,12 +209,14 @@ function actionsForCopy({ name, reason }: CopyStatus, cluster: string): Action[]
 
 /**
  * What is left to do after a whole engine was recovered. One that was enabled again has a new UUID, so backups still miss the old one.
+ * With `keepLostFor` that needs nobody.
  * @param isNew whether this recovery has enabled the engine
  */
 export function adviceAfterRecovery(
   cluster: Pick<Stored<OpenBaoCluster>, 'metadata' | 'status' | 'spec'>,
   isNew: boolean,
 ): Advice[] {
+  if (shownSpecOf(cluster).backup?.retention?.keepLostFor !== undefined) return [];
   const { name } = cluster.metadata;
   const status = cluster.status?.backup ?? {};
   const { reason, backup } = status.retentionHeld ?? {};

@@ -116,13 +116,14 @@ export const BACKUP_CONDITIONS = {
       OtherCluster:
         'The latest backup is from another OpenBao cluster, or other servers, than one before it.',
       LogWentBack: 'The data of the latest backup is older than that of the one before it.',
-      EntriesLost: 'The latest backup has lost a secrets engine, most of one, or most of all entries.',
+      EntriesLost:
+        'The latest backup has lost a secrets engine, most of one, or most of all entries. With `retention.keepLostFor`, a loss within single engines holds nothing.',
       SnapshotsMissing:
         'Backups that retention keeps have lost their snapshots. Their manifests stay as evidence.',
       ExecutorTooOld:
         'The executor does not know `keep`, `minAge` and `pinned`, and deletes nothing. Remove or update `executorImage`.',
       AgeNotValid:
-        '`maxAge` or `minAge` is an age such as `6m`, which is six minutes and was probably meant as months. Write `180d` or `0h6m`. See [ages](../back-up/retention.md#ages).',
+        '`maxAge`, `minAge` or `keepLostFor` is an age such as `6m`, which is six minutes and was probably meant as months. Write `180d` or `0h6m`. See [ages](../back-up/retention.md#ages).',
       NotHeld: 'No backup waits to be accepted. Old ones are deleted only if `retention` is set.',
       NotWanted: '`spec.backup` was removed.',
     },

@@ -243,6 +243,7 @@ function listingFields(before: BackupStatus, { report, target, ended }: Outcome)
       ...sealKeyFields(report.inventory),
       listedTime: ended.toISOString(),
       verdict: report.verdict,
+      keptLosses: report.keptLosses,
     }),
     recent: recent.filter(({ key }) => before.damaged?.includes(key) !== true).slice(0, RECENT),
     target,

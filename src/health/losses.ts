@@ -89,6 +89,7 @@ function afterEmptying(before: BackupStatus): BackupStatus {
     bytes: 0,
     sealKeys: undefined,
     moreSealKeys: undefined,
+    keptLosses: undefined,
   };
 }
 

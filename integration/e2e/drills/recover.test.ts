@@ -144,3 +144,41 @@ test(
   },
   TIMEOUT,
 );
+
+test(
+  'with keepLostFor, an engine that is removed raises no alarm, shows in the status, and can be recovered',
+  async () => {
+    const patch = (keepLostFor: string) =>
+      space().kubectl(
+        'patch',
+        'obc',
+        'bao',
+        '--type=merge',
+        `--patch=${JSON.stringify({ spec: { backup: { retention: { keepLostFor } } } })}`,
+      );
+    await expect(patch('6m')).rejects.toThrow('minutes, not months');
+    await patch('30d');
+    await bao().request('POST', 'sys/mounts/branch', { type: 'kv' });
+    const { uuid } = ((await bao().request('GET', 'sys/mounts/branch')) as { data: { uuid: string } }).data;
+    for (const name of APP) await bao().request('POST', `branch/${name}`, { password: 'kept' });
+    await backUp();
+    await bao().request('DELETE', 'sys/mounts/branch');
+    await backUp();
+    const { status } = await space().until(OpenBaoClusters, 'bao', 'has the loss of that engine', (cluster) =>
+      JSON.stringify(cluster.status?.backup?.keptLosses ?? {}).includes(uuid.slice(0, 8)),
+    );
+    expect(status?.backup?.verdict?.doubt).toBeUndefined();
+    await untilCondition(space(), 'bao', { type: 'RetentionHeld', status: 'False' });
+    expect((await terminal().type('kubectl openbao status')).output).toMatch(
+      /: healthy\n[^]*^Removed .*keepLostFor/m,
+    );
+
+    const { code, output } = await terminal().type('kubectl openbao recover branch/ --recursive --yes');
+    expect({ code, output }).toEqual({
+      code: 0,
+      output: expect.not.stringContaining('What needs attention'),
+    });
+    expect(await bao().request('GET', 'branch/app/db')).toMatchObject({ data: { password: 'kept' } });
+  },
+  TIMEOUT,
+);

@@ -100,6 +100,10 @@ const rehearsal = z.object({
   dueSince: time.optional().describe('Scheduled time of a rehearsal that has not been successful yet.'),
 });
 
+const keptLosses = lossListSchema
+  .optional()
+  .describe('Losses within single secrets engines whose last good backup retention.keepLostFor keeps.');
+
 const copy = z.object({
   name: z.string().describe('Name in spec.backup.copies.'),
   target: z.string().describe('Location of the copy.'),
@@ -128,6 +132,7 @@ const copy = z.object({
     })
     .optional()
     .describe('Why old backups are not deleted from the copy at present.'),
+  keptLosses,
 });
 
 /** `status.backup` of an OpenBaoCluster. */
@@ -229,6 +234,7 @@ export const backupStatusSchema = z.object({
     })
     .optional()
     .describe('Why old backups are not deleted at present.'),
+  keptLosses,
   verdict: z
     .object({
       latest: z.string().describe('Object key of the backup that a restore without a key takes.'),

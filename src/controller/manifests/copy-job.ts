@@ -27,9 +27,13 @@ export function copyJob(input: ExecutorInput, copy: CopySpec): KubeManifest<Job>
   const name = copyJobName(names.cluster, copy.name);
   const file = `${copy.name}.json`;
   const items = [{ path: file, fieldRef: { fieldPath: `metadata.annotations['${DESTINATION}']` } }];
+  // A pinned executor may be one that refuses keepLostFor in the file of the destination. That one ignores the variable.
+  const { keepLostFor, ...known } = copy.retention;
+  const [inFile, asVariable] =
+    backup.executorImage === undefined ? [copy] : [{ ...copy, retention: known }, keepLostFor];
   const podAnnotations = {
     ...backup.podAnnotations,
-    [DESTINATION]: destinationFile(input, copy, credentialsDir),
+    [DESTINATION]: destinationFile(input, inFile, credentialsDir),
   };
   const extras = {
     // The parts in memory are those of the destination.
@@ -48,7 +52,7 @@ export function copyJob(input: ExecutorInput, copy: CopySpec): KubeManifest<Job>
     spec: executorJob(
       {
         ...input,
-        backup: { ...backup, podAnnotations, retention: {} },
+        backup: { ...backup, podAnnotations, retention: { keepLostFor: asVariable } },
         isOffline: true,
         needsPermit: true,
         component: 'copy',

@@ -55,7 +55,9 @@ export function snapshotJob(
   const login = token === undefined ? {} : { ...NO_LOGIN, tokenSecretRef: token };
   // The first store may be gone, and the restore is recorded beside this backup.
   const { target } = copyOf(ctx, namedSource(ctx)) ?? backup;
-  const input = withImage(ctx, executorInput(ctx, { ...backup, ...login, target, retention: {} }));
+  // It deletes nothing, and every backup records it.
+  const retention = { keepLostFor: backup.retention.keepLostFor };
+  const input = withImage(ctx, executorInput(ctx, { ...backup, ...login, target, retention }));
   return jobOf(ctx, 'snapshot', {
     spec: executorJob(input, 'backup', '--kind=pre-restore'),
     // It counts as a backup of the cluster, and is in its status.

@@ -8,6 +8,7 @@ import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
 import { wordOffer } from '../../advice/advice.ts';
 import { reportedFailure } from '../jobs/exec-executor.ts';
 import { addCommands, rootCommand } from '../program.ts';
+import { describeRestore } from '../render/restore.ts';
 import { choose, FLAGS_ONLY } from '../testing/choices.ts';
 import { offerIn } from './list.ts';
 import { repeatCommand } from './repeat.ts';
@@ -148,3 +149,14 @@ test.each([
     expect(wordOffer(offer, []).candidates[0]?.command).toEqual(command);
   },
 );
+
+test('with losses that keepLostFor covers, latest is taken, and the question says what it lacks', () => {
+  const backup = {
+    verdict: { latest: keyOfDay(18) },
+    keptLosses: { losses: [{ what: 'a transit engine' }] },
+  };
+  const cluster = { metadata: { name: 'bao', namespace: 'team' }, status: { backup } };
+  expect(describeRestore(cluster as never, choose(cluster, {}), new Date())).toMatch(
+    /^Warning .*keepLostFor[^]*transit/m,
+  );
+});

@@ -82,6 +82,7 @@ export interface Backups extends Pick<
   | 'earlierTargets'
   | 'unusable'
   | 'lastLoss'
+  | 'keptLosses'
   | 'copies'
   | 'sealKeys'
   | 'moreSealKeys'
@@ -199,6 +200,7 @@ function backupsOf(spec: NonNullable<ShownSpec['backup']>, status: BackupStatus)
     target,
     unusable,
     lastLoss,
+    keptLosses: status.keptLosses,
     ...(status.copies && { copies: status.copies }),
     earlierTargets: status.earlierTargets,
     sealKeys: status.sealKeys,

@@ -1,3 +1,5 @@
+import { lossItems } from '../../advice/advice.ts';
+import { firstLosses } from '../../api/losses.ts';
 import { formatBytes } from '../../base/units.ts';
 import { describeEarlierTarget } from '../../health/earlier-targets.ts';
 import { describeSealKeys } from '../../seal-keys/needed.ts';
@@ -40,6 +42,7 @@ export function describeCluster(overview: Overview, now: Date): Words {
         : [...part('Members', membersIn(overview)), ...part('Seal', [sealIn(overview)])]),
       ...part('TLS', certificateIn(overview, now)),
       ...part('Backups', backupsIn(overview.backups, now)),
+      ...part('Removed', removedIn(overview.backups)),
       ...part('Copies', copiesIn(overview.backups?.copies ?? [], now)),
       ...part('Rehearsal', rehearsalIn(overview.backups?.rehearsal, now)),
       ...part('Upgrade', upgradeIn(overview, now)),
@@ -163,6 +166,14 @@ function backupsIn(backups: Backups | undefined, now: Date): string[] {
   ];
 }
 
+/** Kept losses that are named for one store. Teams with `keepLostFor` may have one for each day. */
+const LOSSES_SHOWN = 5;
+
+function removedIn({ keptLosses = {} }: Pick<Backups, 'keptLosses'> = {}): string[] {
+  const items = lossItems(firstLosses(keptLosses, LOSSES_SHOWN)).map((item) => `- ${item}`);
+  return items.length === 0 ? [] : ['no longer in the latest backup, but kept by keepLostFor:', ...items];
+}
+
 function rehearsalIn(rehearsal: Backups['rehearsal'], now: Date): string[] {
   if (rehearsal === undefined) return [];
   const { time, level = 0, message = '', lastFailure, notTried = [], older } = rehearsal;
@@ -212,12 +223,13 @@ function restoreIn({ restore }: Overview, now: Date): string[] {
 }
 
 function copiesIn(copies: readonly CopyStatus[], now: Date): string[] {
-  return copies.flatMap(({ name, target, reason, latest, count, bytes = 0, dueSince }) => {
+  return copies.flatMap(({ name, target, reason, latest, count, bytes = 0, dueSince, keptLosses }) => {
     const has = latest === undefined ? 'no backup yet' : `latest backup is ${ageOf(latest.time, now)} old`;
     const state = isFailing(reason) ? reason : dueSince && 'copying';
     return [
       `${name}: ${[has, state].filter(Boolean).join(', ')}`,
       count ? `${count} stored (${formatBytes(bytes)}) in ${target}` : `in ${target}`,
+      ...removedIn({ keptLosses }),
     ];
   });
 }

@@ -1,6 +1,7 @@
 /** What the status of a cluster says for and against each of its backups. */
 import { describeChoice, type Candidate, type Choice, type ChoiceView } from '../../api/candidates.ts';
 import { nameOf } from '../../archive/backup-names.ts';
+import { firstLosses, lossesInOneLine } from '../../api/losses.ts';
 import { Failure, withoutStop } from '../../base/failure.ts';
 import { words, type Words } from '../../base/words.ts';
 import { namedCandidate, choiceIn, hasCandidates, mergeCandidates } from '../../health/candidates.ts';
@@ -107,7 +108,17 @@ export function warningsAbout(key: string, status: BackupStatus = {}): string[] 
     ...lastPredecessorWarnings(key, status),
     ...unusableWarnings(key, status),
     ...lossWarnings(made, status),
+    ...keptWarnings(key, status),
   ];
+}
+
+/** Losses that are named in a warning. */
+const NAMED_LOSSES = 3;
+
+/** `keepLostFor` lets a restore take the latest backup without a choice, so the question says what that lacks. */
+function keptWarnings(key: string, { verdict, keptLosses = {} }: BackupStatus): string[] {
+  const lost = key === verdict?.latest ? lossesInOneLine(firstLosses(keptLosses, NAMED_LOSSES)) : '';
+  return lost === '' ? [] : [`it lacks what keepLostFor keeps in older backups: ${lost}`];
 }
 
 function lastPredecessorWarnings(key: string, { predecessor }: BackupStatus): string[] {

@@ -17,7 +17,7 @@ function find(retention: object | undefined, variables: Record<string, string>):
   return findAppliedCronJob({ client: kube.client, typed: [] } as never, changed);
 }
 
-test.each([{ maxCount: 3, pinned }, { maxCount: 30 }, undefined])(
+test.each([{ maxCount: 3, pinned }, { maxCount: 30 }, { maxCount: 3, keepLostFor: '30d' }, undefined])(
   'no backup starts while the CronJob would delete by other rules than %j',
   async (retention) => {
     await expect(find(retention, LIMIT)).rejects.toThrow('has another retention than spec.backup');
@@ -31,6 +31,7 @@ test.each<[string, object, Record<string, string>]>([
     { maxCount: 3, pinned },
     { BACKUP_RETENTION: JSON.stringify({ pinned, maxCount: 3 }) },
   ],
+  ['has only keepLostFor', { maxCount: 3, keepLostFor: '30d' }, { BACKUP_KEEP_LOST_FOR: '30d' }],
   ['deletes nothing', { maxCount: 3 }, {}],
 ])('a backup starts if the CronJob %s', async (_what, retention, variables) => {
   await expect(find(retention, variables)).resolves.toMatchObject({ metadata: { name: 'prod-backup' } });

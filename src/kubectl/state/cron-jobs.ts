@@ -92,18 +92,19 @@ function staleRetention(access: Access<Reader>, cronJob: string): Failure {
   );
 }
 
-/** A CronJob without retention deletes nothing, whatever the spec has. */
+/** A CronJob without limits deletes nothing, whatever the spec has. */
 function hasStaleRetention({ spec }: Stored<CronJob>, cluster: Stored<OpenBaoCluster>): boolean {
   const { env = [] } = executorIn(spec.jobTemplate) ?? {};
   const { retention, executorImage } = shownSpecOf(cluster).backup ?? {};
   const { data = {} } = retentionSchema.safeParse(retention);
   const settings = retentionSettings(data, executorImage);
-  const names = ['maxCount', 'maxAge', 'retention'] as const;
+  const names = ['keepLostFor', 'maxCount', 'maxAge', 'retention'] as const;
   const applied = names.map(
     (setting) => env.find(({ name }) => name === RETENTION_SETTINGS[setting].env)?.value,
   );
   const wanted = names.map((setting) => settings[setting]?.toString());
-  return applied.some(Boolean) && !isDeepStrictEqual(applied.map(valueOf), wanted.map(valueOf));
+  const [, ...limits] = applied;
+  return limits.some(Boolean) && !isDeepStrictEqual(applied.map(valueOf), wanted.map(valueOf));
 }
 
 /** Another version of the operator may order the fields differently. */

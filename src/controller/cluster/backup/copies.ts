@@ -108,7 +108,7 @@ function isLacking({ copy }: ReportedResult, upTo = ''): boolean {
 }
 
 /** A run that failed early has not seen the copy. */
-function contentsIn({ copy, held }: ReportedResult): Partial<CopyHistory> {
+function contentsIn({ copy, held, keptLosses }: ReportedResult): Partial<CopyHistory> {
   if (copy === undefined) return { skipped: undefined };
   const { latest, count, bytes, skipped } = copy;
   return {
@@ -116,6 +116,7 @@ function contentsIn({ copy, held }: ReportedResult): Partial<CopyHistory> {
     count,
     bytes,
     skipped: skipped?.slice(),
+    keptLosses,
     retentionHeld: held && {
       message: held.message,
       backup: held.key,

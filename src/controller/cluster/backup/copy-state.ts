@@ -1,4 +1,4 @@
-import { acceptanceOffer } from '../../../advice/acceptance.ts';
+import { acceptanceOffer, remarkOnKeepLostFor } from '../../../advice/acceptance.ts';
 import { conditionMessage, type Advice } from '../../../advice/advice.ts';
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { CopySpec } from '../../../api/cluster/copies.ts';
@@ -91,7 +91,7 @@ function runProblem(
   return (
     retentionHeld && {
       reason: 'CopyRetentionHeld',
-      message: `its retention is held: ${retentionHeld.message}. If the latest backup is right, accept ${retentionHeld.backup}`,
+      message: `its retention is held: ${retentionHeld.message}. ${remarkOnKeepLostFor(retentionHeld)}If the latest backup is right, accept ${retentionHeld.backup}`,
     }
   );
 }

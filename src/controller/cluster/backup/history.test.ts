@@ -108,6 +108,23 @@ test('of 200 lost engines, the status has those of the report, and the event as 
   expect(note.length).toBeLessThan(1_020);
 });
 
+test('losses that keepLostFor covers are in the status until a run has none, and raise no alarm', async () => {
+  const notes: string[] = [];
+  const kube = await withBackups(notes);
+  const keptLosses = { losses: [{ what: 'a KV engine', engine: 'eb33d05a', until: '2027-01-17T03:00:00Z' }] };
+  for (const [job, kept] of [
+    ['one', keptLosses],
+    ['two', undefined],
+  ] as const) {
+    putRun(kube, job);
+    endJob(kube, job, { backup: MADE, inventory: { count: 1, bytes: 1 }, keptLosses: kept });
+    await kube.reconcile('bao');
+    expect(statusOf(kube).keptLosses).toEqual(kept);
+    expect(conditionOf(kube, 'RetentionHeld')).toMatchObject({ status: 'False' });
+  }
+  expect(notes.filter((note) => !note.includes('created verified backup'))).toEqual([]);
+});
+
 test('RET-3: a run that deleted no old backup is reported, and the next pods know what a person has accepted', async () => {
   const notes: string[] = [];
   const kube = await withBackups(notes);

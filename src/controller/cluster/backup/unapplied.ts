@@ -2,7 +2,7 @@ import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { RETENTION_SETTINGS } from '../../../api/retention-settings.ts';
 import { SETTINGS, type Setting } from '../../../api/settings.ts';
 import { CronJob } from '../../../kube/kinds.ts';
-import { executorIn } from '../../../health/job-failure.ts';
+import { EXECUTOR, executorIn } from '../../../health/job-failure.ts';
 import { redirectedTo, REDIRECTION_HINT, TARGET } from '../../../health/target.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { backupCronJob } from '../../manifests/backup-cron-job.ts';
@@ -38,13 +38,14 @@ export async function readUnapplied(
 
 const OF_RETENTION: ReadonlySet<string> = new Set(Object.values(RETENTION_SETTINGS).map(({ env }) => env));
 
-function retentionIn({ spec }: Pick<Stored<CronJob>, 'spec'>): string {
+/** The one setting of retention that deletes nothing. Every backup records it. */
+const KEEP_LOST_FOR: string = RETENTION_SETTINGS.keepLostFor.env;
+
+function retentionIn({
+  spec,
+}: Pick<Stored<CronJob>, 'spec'>): { name: string; value?: string | undefined }[] {
   const { env = [] } = executorIn(spec.jobTemplate) ?? {};
-  const variables = env.filter(({ name }) => OF_RETENTION.has(name));
-  return variables
-    .map(({ name, value = '' }) => `${name}=${value}`)
-    .sort()
-    .join();
+  return env.filter(({ name }) => OF_RETENTION.has(name)).sort((a, b) => a.name.localeCompare(b.name));
 }
 
 /** Takes the rules out of a CronJob that is not updated, if they are not those of the spec: they may delete what that keeps. */
@@ -52,15 +53,20 @@ export async function stopOutdatedRetention(ctx: ClusterContext): Promise<void> 
   const { operator, names, spec, signal } = ctx;
   const found = operator.cronJobs.get(`${names.namespace}/${names.backup}`);
   if (found === undefined || spec.backup === undefined) return;
-  const wanted = backupCronJob({ ...executorInput(ctx, spec.backup), backupsSuspended: false });
-  if (['', retentionIn(wanted)].includes(retentionIn(found))) return;
+  const wanted = retentionIn(backupCronJob({ ...executorInput(ctx, spec.backup), backupsSuspended: false }));
+  const harmless = wanted.filter(({ name }) => name === KEEP_LOST_FOR);
+  const textOf = (variables: typeof wanted): string =>
+    variables.map(({ name, value = '' }) => `${name}=${value}`).join();
+  if ([harmless, wanted].map(textOf).includes(textOf(retentionIn(found)))) return;
   const {
     metadata,
     spec: { jobTemplate },
   } = found;
   const containers = jobTemplate.spec?.template.spec?.containers.map((container) => ({
     ...container,
-    env: container.env?.filter(({ name }) => !OF_RETENTION.has(name)),
+    env: container.env
+      ?.filter(({ name }) => !OF_RETENTION.has(name))
+      .concat(container.name === EXECUTOR ? harmless : []),
   }));
   const patch = { spec: { jobTemplate: { spec: { template: { spec: { containers } } } } } };
   await operator.client.patch(CronJob, metadata, patch, signal);

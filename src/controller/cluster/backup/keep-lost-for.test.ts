@@ -1,0 +1,99 @@
+import { expect, test } from '@jest/globals';
+import { backupSchema } from '../../../api/cluster/backup.ts';
+import { executorIn } from '../../../health/job-failure.ts';
+import { CronJob, type Job } from '../../../kube/kinds.ts';
+import { backupCronJob } from '../../manifests/backup-cron-job.ts';
+import { copyJob } from '../../manifests/copy-job.ts';
+import { snapshotJob } from '../../restore/jobs.ts';
+import { aContext } from '../../restore/testing/restores.ts';
+import { OperatorFixture } from '../../testing/operator-fixture.ts';
+import { executorInput } from './objects.ts';
+import { rulesFields } from './old-executor.ts';
+import { stopOutdatedRetention } from './unapplied.ts';
+
+const KEPT = { BACKUP_KEEP_LOST_FOR: '30d' };
+const keepLostFor = '30d';
+
+const backupWith = (retention: object, more: object = {}) =>
+  backupSchema.parse({ jwtAuthRole: 'backup', target: { bucket: 'backups' }, retention, ...more });
+
+function retentionOf(job: Pick<Job, 'spec'> | undefined): Record<string, string | undefined> {
+  const { env = [] } = executorIn(job ?? {}) ?? {};
+  return Object.fromEntries(
+    env.filter(({ name }) => /RETENTION|KEEP/.test(name)).map(({ name, value }) => [name, value]),
+  );
+}
+
+function cronJobWith(retention: object) {
+  return backupCronJob({ ...executorInput(aContext({}), backupWith(retention)), backupsSuspended: false });
+}
+
+test.each([
+  [{ maxCount: 3 }, { BACKUP_RETENTION_MAX_COUNT: '3' }],
+  [{ maxCount: 3, minAge: '1h' }, { BACKUP_RETENTION: '{"maxCount":3,"minAge":"1h"}' }],
+  [{ maxAge: '6m' }, {}],
+])('beside %j, backups get keepLostFor in a variable of its own', (limits, variables) => {
+  expect(retentionOf(cronJobWith({ ...limits, keepLostFor }).spec.jobTemplate)).toEqual({
+    ...variables,
+    ...KEPT,
+  });
+});
+
+test('a keepLostFor that may mean months is not passed, and nothing is deleted', () => {
+  expect(retentionOf(cronJobWith({ maxCount: 3, keepLostFor: '6m' }).spec.jobTemplate)).toEqual({});
+});
+
+test('a pre-restore backup gets it without the limits', () => {
+  expect(retentionOf(snapshotJob(aContext({}), backupWith({ maxCount: 3, keepLostFor })))).toEqual(KEPT);
+});
+
+test.each([
+  [{ maxCount: 5 }, {}],
+  [{ maxCount: 5, keepLostFor: '90d' }, { BACKUP_KEEP_LOST_FOR: '90d' }],
+])(
+  'a copy with the retention %j gets only its own, and not in the file that an older executor would refuse',
+  (retention, variables) => {
+    const backup = backupWith(
+      { keepLostFor },
+      { executorImage: 'old:v0.3.0', copies: [{ name: 'far', target: { bucket: 'far' }, retention }] },
+    );
+    const [job] = (backup.copies ?? []).map((copy) => copyJob(executorInput(aContext({}), backup), copy));
+    expect(retentionOf(job)).toEqual(variables);
+    expect(job?.spec?.template.metadata?.annotations?.['openbao.org/copy-to']).not.toMatch(/lost/i);
+  },
+);
+
+test("the operator's own executor gets that of a copy in the file of the destination", () => {
+  const backup = backupWith(
+    { keepLostFor },
+    { copies: [{ name: 'far', target: { bucket: 'far' }, retention: { keepLostFor: '90d' } }] },
+  );
+  const [job] = (backup.copies ?? []).map((copy) => copyJob(executorInput(aContext({}), backup), copy));
+  expect(retentionOf(job)).toEqual({});
+  expect(job?.spec?.template.metadata?.annotations?.['openbao.org/copy-to']).toContain(
+    '"keep-lost-for":"90d"',
+  );
+});
+
+test('an executor that does not know it is not too old for the limits', () => {
+  const outcome = { report: { backup: {} } } as never;
+  expect(rulesFields(outcome, { maxCount: 3, keepLostFor })).toEqual({ executorTooOld: undefined });
+});
+
+test.each([
+  [{ maxCount: 3, keepLostFor }, { maxCount: 5, keepLostFor }, KEPT],
+  [{ maxCount: 3 }, { maxCount: 3, keepLostFor }, KEPT],
+  [{ maxCount: 3, keepLostFor }, { maxCount: 3 }, {}],
+])(
+  'a CronJob with %j that is not updated to %j loses its limits, and follows keepLostFor',
+  async (before, wanted, variables) => {
+    const kube = new OperatorFixture();
+    const ctx = aContext({ spec: { backup: backupWith(wanted) } }, kube);
+    kube.put(CronJob, cronJobWith(before) as never);
+    await stopOutdatedRetention(ctx);
+    const patched = kube.get(CronJob, 'bao-backup');
+    expect(retentionOf(patched?.spec.jobTemplate)).toEqual(variables);
+    kube.writesLeft = 0;
+    await stopOutdatedRetention(ctx);
+  },
+);
