@@ -65,8 +65,9 @@ export function offerIn(
   );
 }
 
-function describeList({ backups, notes }: BackupList, isTerminal: boolean): Words {
+/** The table and the executor's notes. A note keeps its lines: they may list losses, or be commands. */
+export function describeList({ backups, notes }: BackupList, isTerminal: boolean): Words {
   const rows =
     backups.length === 0 ? 'The bucket has no backup of this cluster.' : backupListing(backups, isTerminal);
-  return joinWords([rows, ...notes.map((text) => note(printable(text)))], '\n');
+  return joinWords([rows, ...notes.map((text) => note(text.split('\n').map(printable).join('\n')))], '\n');
 }

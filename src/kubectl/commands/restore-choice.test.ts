@@ -10,7 +10,7 @@ import { reportedFailure } from '../jobs/exec-executor.ts';
 import { addCommands, rootCommand } from '../program.ts';
 import { describeRestore } from '../render/restore.ts';
 import { choose, FLAGS_ONLY } from '../testing/choices.ts';
-import { offerIn } from './list.ts';
+import { describeList, offerIn } from './list.ts';
 import { repeatCommand } from './repeat.ts';
 
 const [LATEST, BETWEEN, OLDEST] = [18, 17, 14].map((day) => shortId(keyOfDay(day)));
@@ -159,4 +159,13 @@ test('with losses that keepLostFor covers, latest is taken, and the question say
   expect(describeRestore(cluster as never, choose(cluster, {}), new Date())).toMatch(
     /^Warning .*keepLostFor[^]*transit/m,
   );
+});
+
+test('list keeps the losses and commands of a note on their lines, which cannot control the terminal', () => {
+  const notes = ['held\n  - an engine\x1b[2J\n    kubectl openbao compare a b'];
+  expect(
+    String(describeList({ backups: [], notes }, false))
+      .split('\n')
+      .slice(1),
+  ).toEqual(['note: held', '  - an engine [2J', '    kubectl openbao compare a b']);
 });
