@@ -65,6 +65,8 @@ export const manifestSchema = z.object({
   }),
   /** The OpenBaoCluster that made it: a clone of the cluster elsewhere has the same id, and may have backups in the same bucket. */
   origin: z.string().optional(),
+  /** Set on the pre-restore backup of `restore --test`. Its servers are not the cluster's, so it is no part of the history. */
+  isTest: z.literal(true).optional().catch(undefined),
   /** The setting `keepLostFor` of its run. Restores and copies go by that of the newest backup. */
   keepLostSeconds: z.number().positive().optional().catch(undefined),
   /** Its version when the backup was made; absent where the run was killed before it could write the manifest itself. */

@@ -14,3 +14,10 @@ export type ListedBackup = BackupManifest & {
 export function isOrdinary({ kind }: Pick<BackupManifest, 'kind'>): boolean {
   return kind !== 'pre-restore';
 }
+
+const UID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
+
+/** Whether the operator has set the origin of a backup. That is the UID of an OpenBaoCluster, which no clone has. */
+export function isOfOperator({ origin = '' }: BackupManifest): boolean {
+  return UID.test(origin);
+}

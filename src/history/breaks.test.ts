@@ -29,5 +29,5 @@ test('a backup before the restore into the clone excuses nothing', () => {
 test('the first backup of servers that were all replaced deletes nothing, and is no break', () => {
   const days = [of(0, 'a'), of(1, 'a'), of(2, 'x y', 2)];
   expect(run(days)).toEqual({ kept: [0, 1, 2], held: undefined });
-  expect(run([...days, of(3, 'x y', 2)])).toEqual({ kept: [2, 3], held: undefined });
+  expect(run([...days, of(3, 'x y', 2)])).toEqual({ kept: [0, 1, 2, 3], held: undefined });
 });

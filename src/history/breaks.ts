@@ -181,7 +181,7 @@ export function backupShowingTakeOver(
   clusterId: string | undefined,
   view: Viewpoint,
 ): ListedBackup | undefined {
-  const last = history.backups.findLast((each) => each.origin === origin);
+  const last = history.backups.findLast((each) => each.origin === origin && each.isTest !== true);
   if (last === undefined || isOrdinary(last) || last.cluster.id !== clusterId) return undefined;
   const asOrdinary = { ...last, kind: 'manual' } as const;
   return findIdentityBreaks(history, lineOf(history, asOrdinary, view), asOrdinary).length === 0

@@ -75,12 +75,24 @@ export interface Restore {
   readonly clusterId?: string | undefined;
   /** The addresses that it was sent to. Absent in a record of 0.3.0. */
   readonly servers?: readonly string[] | undefined;
+  /** What shows later whether a backup is of those servers, and has the restored data. Absent in a record of 0.3.0. */
+  readonly target?: RestoreTarget | undefined;
   /** For the mark of an earlier release: the servers that received it. */
   readonly addresses?: readonly string[] | undefined;
   /** Whether the record came from another store. */
   readonly copied?: boolean | undefined;
   /** For the mark of an earlier release: key of the backup that it goes with. */
   readonly beside?: string | undefined;
+}
+
+/** The leader that a restore was sent to. */
+interface RestoreTarget {
+  /** The ID that its cluster had before. */
+  readonly clusterId?: string | undefined;
+  /** Its address as a member of Raft. */
+  readonly raftAddress?: string | undefined;
+  /** The index of the snapshot. Its log continues after that. */
+  readonly raftIndex: number;
 }
 
 /** A backup that a person has declared right. No break before it is open. */

@@ -1,12 +1,12 @@
 /** The backups that lead to one backup, and the decisions of people between them. Breaks are found along this line. */
 import { posix } from 'node:path';
 import { backupName } from './acceptance.ts';
-import { shareAddress } from './addresses.ts';
-import { isOrdinary, type ListedBackup } from './backup.ts';
+import { isFromElsewhere, shareAddress } from './addresses.ts';
+import { isOfOperator, isOrdinary, type ListedBackup } from './backup.ts';
 import { impliesRestore, interrupts, wasTest } from './earlier-releases.ts';
 import { isAfter, restoredKey, type History, type Restore } from './history.ts';
 import { inOrder, sinceAccepted } from './order.ts';
-import { isOtherLog } from './raft-log.ts';
+import { hasMemberAt, isOtherLog } from './raft-log.ts';
 
 /** A restore whose servers continue the cluster. What it restored is the new baseline. */
 export interface TakeOver {
@@ -39,6 +39,8 @@ export interface Viewpoint {
   readonly accepted?: string | undefined;
   /** The addresses of the cluster's servers. */
   readonly addresses?: readonly string[] | undefined;
+  /** The address that their leader has as a member of Raft. */
+  readonly raftAddress?: string | undefined;
 }
 
 /** The line of a backup. */
@@ -53,7 +55,10 @@ export interface Line {
 
 /** The line that a backup is on. It includes later backups of that origin: a wrong clock must not hide any. */
 export function lineOf(history: History, newest: ListedBackup, view: Viewpoint): Line {
-  const backups = [...history.backups.filter(({ key }) => key !== newest.key), newest];
+  const backups = [
+    ...history.backups.filter(({ key, isTest }) => key !== newest.key && isTest !== true),
+    newest,
+  ];
   const stored = new Map(backups.map(({ key, finished, stored: time = finished }) => [key, time]));
   const whole = lineageOf(inOrder(backups, stored), newest.origin, history);
   const origins = new Set(whole.map(({ origin }) => origin));
@@ -114,7 +119,7 @@ function takeOversIn(
   const found = new Map(
     open.flatMap((each, at) => (impliesRestore(each) ? [[at + 1, impliedTakeOver(open, at)] as const] : [])),
   );
-  for (const restore of restores.filter((each) => isConfirmedTakeOver(each) && !isAfter(each, newest))) {
+  for (const restore of restores.filter((each) => each.takesOver === true && !isAfter(each, newest))) {
     const at = open.findLastIndex((each) => isAfter(restore, each)) + 1;
     const next = open.slice(at).find(isOrdinary) ?? open[at];
     if (next === undefined || !isOfRestoredServers(next, restore, backups, addresses)) continue;
@@ -127,7 +132,9 @@ function takeOversIn(
     )
       continue;
     const key = restoredKey(backups, restore);
-    found.set(at, { key, restored: backups.find((each) => each.key === key), clusterId: restore.clusterId });
+    const restored = backups.find((each) => each.key === key);
+    const clusterId = restore.clusterId ?? confirmedBy(next, restore, restored);
+    if (clusterId !== undefined) found.set(at, { key, restored, clusterId });
   }
   // What came before the accepted backup no longer matters.
   found.delete(0);
@@ -164,8 +171,32 @@ function isOfRestoredServers(
   addresses: Viewpoint['addresses'],
 ): boolean {
   const shown = backups.find(({ key }) => posix.basename(key) === restore.shownBy);
-  if (shown !== undefined && isOtherLog(shown, next)) return false;
+  if ((shown !== undefined && isOtherLog(shown, next)) || lacksTarget(next, restore)) return false;
   return next.origin === restore.origin && !wasTest(restore, next, addresses);
+}
+
+/** Whether a backup is not of the server that a restore was sent to, and its members have not changed since, so that they cannot have replaced it. */
+function lacksTarget(next: ListedBackup, { target, servers = [] }: Restore): boolean {
+  if (target?.raftAddress === undefined || isOfOperator(next)) return false;
+  const { membersIndex = Infinity } = next.raft;
+  return (
+    !hasMemberAt(next, target.raftAddress) &&
+    isFromElsewhere(next, servers) &&
+    membersIndex <= target.raftIndex
+  );
+}
+
+/**
+ * The cluster ID after a take-over that its run could not wait for, as when people have to unseal. The next backup confirms it if its
+ * servers have traded their own ID for that of the restored backup.
+ */
+function confirmedBy(
+  { cluster: { id } }: ListedBackup,
+  { target }: Restore,
+  restored: ListedBackup | undefined,
+): string | undefined {
+  const hasChanged = target?.clusterId !== undefined && target.clusterId !== id;
+  return hasChanged && (restored?.cluster.id ?? id) === id ? id : undefined;
 }
 
 /** Without a record, only a cluster ID that returns shows whose data was restored. */
@@ -176,10 +207,6 @@ function impliedTakeOver(open: readonly ListedBackup[], at: number): TakeOver {
     .map(({ cluster }) => cluster.id);
   const id = open.slice(at).find(isOrdinary)?.cluster.id ?? '';
   return ids.includes(id) && ids.at(-1) !== id ? { clusterId: id } : {};
-}
-
-function isConfirmedTakeOver({ takesOver, clusterId }: Restore): boolean {
-  return takesOver === true && clusterId !== undefined;
 }
 
 /** Whether a take-over may have restored a backup from before the one with this key. That of a file may be of any time. */

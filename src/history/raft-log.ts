@@ -25,6 +25,11 @@ export function sharesNoMember({ raft: one }: Logged, { raft: other }: Logged): 
   );
 }
 
+/** Whether a snapshot has a member with this Raft address, such as `bao-0:8201`. */
+export function hasMemberAt({ raft: { members = [] } }: Logged, address: string): boolean {
+  return members.some((member) => member.endsWith(`@${address}`));
+}
+
 /** Whether a backup can be a later one of the same servers as another. */
 export function continues(previous: BackupManifest, next: BackupManifest): boolean {
   return (

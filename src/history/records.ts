@@ -19,6 +19,11 @@ export const startedSchema = z.object({
   shownBy: line.optional(),
   /** The addresses that the snapshot is sent to. */
   servers: z.array(line).readonly().optional().catch(undefined),
+  /** See {@link Restore.target}. */
+  target: z
+    .object({ clusterId: z.string().optional(), raftAddress: line.optional(), raftIndex: z.int() })
+    .optional()
+    .catch(undefined),
   /** Set by `copy`, from the end of the restore or the mark of an earlier release. */
   clusterId: z.string().optional(),
   addresses: z.array(z.string()).readonly().optional(),

@@ -1,9 +1,10 @@
 /** What retention keeps beyond its limits: for open breaks, restores, missing snapshots, and servers that may be a clone. */
 import type { ReportedLoss } from '../api/losses.ts';
 import { backupName, isAccepted } from './acceptance.ts';
-import { isOrdinary, type ListedBackup } from './backup.ts';
+import { isOfOperator, isOrdinary, type ListedBackup } from './backup.ts';
 import { byScope, openRestores, restoredKey, type Break, type History } from './history.ts';
 import { findBreaks } from './breaks.ts';
+import { MAX_OTHER_SERVERS } from './clones.ts';
 import type { Line, Viewpoint } from './line.ts';
 import { isAlarm } from './kept-losses.ts';
 import { listLosses } from './losses.ts';
@@ -71,6 +72,16 @@ export function holdOf(
   const more = losses.length > 1 ? `. Accepting gives up ${losses.length - 1} more` : '';
   const reason = kind === 'OtherServers' || kind === 'SharedFolder' ? 'OtherCluster' : kind;
   return { reason, message: message + more, ...(isGone !== true && { lastGood }), key: newest.key, losses };
+}
+
+/** What accepting gives up of servers that may be the cluster's, unless a break says that already. */
+export function lossOfStrangers(kept: ReadonlySet<string>, breaks: readonly Break[]): ReportedLoss[] {
+  if (kept.size === 0 || breaks.some(({ kind }) => kind !== 'EntriesLost')) return [];
+  return [
+    {
+      what: `${kept.size} backup(s) of servers that share no member with the newest, up to ${nameOf([...kept].sort().at(-1) ?? '')}`,
+    },
+  ];
 }
 
 /** What accepting ends of an earlier cluster with this name, unless a break says that already. */
@@ -217,15 +228,6 @@ interface Run {
   /** The addresses of the cluster's servers, as far as this run knows them. */
   readonly addresses?: readonly string[] | undefined;
   readonly accepted?: string | undefined;
-}
-
-/** Bounds what is kept where addresses change all the time. */
-const MAX_OTHER_SERVERS = 3;
-const UID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
-
-/** Whether the operator has set the origin of a backup. That is the UID of an OpenBaoCluster, which no clone has. */
-export function isOfOperator({ origin = '' }: BackupManifest): boolean {
-  return UID.test(origin);
 }
 
 /**

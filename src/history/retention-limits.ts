@@ -89,7 +89,8 @@ export function applyLimits(candidates: readonly Candidate[], limits: Limits, no
   return [...groups.values()].flatMap((group) => assessGroup(group, limits, now));
 }
 
-function groupOf({ kind, mayBeOnlyCopy }: Candidate): string {
+function groupOf({ kind, mayBeOnlyCopy, manifest }: Candidate): string {
+  if (manifest?.isTest === true) return 'test';
   if (mayBeOnlyCopy) return 'only-copy';
   return kind === 'manual' ? 'scheduled' : kind;
 }

@@ -29,6 +29,8 @@ const KEEP_REASONS = {
   ShowsLoss: 'it shows when data was lost or accepted',
   OtherServer:
     'it is the last one from a server that is not among the given addresses, which may be a clone of this cluster',
+  OtherMembers:
+    'its servers share no member with those of the newest backup, which may be of a clone. Accepting a later backup ends that',
   NewServers: 'the newest backup has no server in common with the one before it, so this run deletes nothing',
   Restored: 'it was restored, and no backup has been made since',
   MayBeRestored: 'the record of a restore cannot be read, and no backup has been made since',

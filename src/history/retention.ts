@@ -3,6 +3,7 @@ import { byKey } from '../base/paths.ts';
 import { manifestKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
+import { backupsOfStrangers, MAX_OTHER_SERVERS } from './clones.ts';
 import type { Break, History, Past } from './history.ts';
 import { predecessorsOn } from './identity-breaks.ts';
 import { backupsDatingLosses, isOpenAt, keepLosses, keepLostForAt } from './kept-losses.ts';
@@ -20,6 +21,7 @@ import {
   isFirstOfNewServers,
   lastOfOtherServers,
   lossOfPredecessors,
+  lossOfStrangers,
   type Hold,
   type Leftover,
 } from './retention-holds.ts';
@@ -147,10 +149,13 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
  * @param missing keys of the snapshots that the rules would keep
  */
 function findingsOf(
-  { newest, line, breaks }: Judged,
+  { newest, line, breaks, ofStrangers }: Judged,
   missing: readonly string[],
 ): Omit<RetentionPlan, 'keep' | 'delete'> {
-  const further = lossOfPredecessors(predecessorsOn(line, newest), breaks);
+  const further = [
+    ...lossOfPredecessors(predecessorsOn(line, newest), breaks),
+    ...lossOfStrangers(ofStrangers, breaks),
+  ];
   const held =
     holdOf(breaks, newest, holdOfMissing(missing, newest, further)?.losses ?? further) ??
     holdOfMissing(missing, newest, [...listLosses(breaks, newest), ...further]);
@@ -177,6 +182,9 @@ function judgeRun(stored: StoredBackups, verified: BackupManifest, policy: Limit
   const line = lineOf(history, newest, stored);
   const period = policy.keepLostFor ?? keepLostForAt(line.whole, newest);
   const breaks = keepLosses(holdingBreaks(history, newest, stored, doubtful), line.whole, period);
+  const strangers = hasLimit(policy)
+    ? backupsOfStrangers(line, newest).slice(0, MAX_OTHER_SERVERS).flat()
+    : [];
   return {
     history,
     newest,
@@ -185,6 +193,7 @@ function judgeRun(stored: StoredBackups, verified: BackupManifest, policy: Limit
     good: ordered.findLast((each) => isOrdinary(each) && !doubtful.has(each.key)),
     breaks: breaks.filter((each) => isOpenAt(each, now)),
     datingLosses: backupsDatingLosses(breaks, now),
+    ofStrangers: new Set(strangers.map(({ key }) => key)),
   };
 }
 
@@ -257,6 +266,8 @@ interface Judged {
   readonly breaks: readonly Break[];
   /** See {@link backupsDatingLosses}. */
   readonly datingLosses: ReadonlySet<string>;
+  /** Keys of the backups that are kept since the verified one may be of a clone of their servers. */
+  readonly ofStrangers: ReadonlySet<string>;
 }
 
 /** Adds the reasons that no limit overrides. */
@@ -266,7 +277,7 @@ function addSafeguards(
   stored: StoredBackups,
   policy: Limits,
 ): Assessment[] {
-  const { history, newest, line, older, good, breaks, datingLosses } = judged;
+  const { history, newest, line, older, good, breaks, datingLosses, ofStrangers } = judged;
   const run = { ...stored, accepted: line.accepted };
   const [ofOtherServers, hasNewServers] = [
     lastOfOtherServers(older, newest, run),
@@ -284,6 +295,7 @@ function addSafeguards(
       (key) => breaks.some(({ isGone, lastGood }) => isGone === true && manifestKey(lastGood) === key),
     ],
     ['OtherServer', (key) => ofOtherServers.has(key)],
+    ['OtherMembers', (key) => ofStrangers.has(key)],
     ['NewServers', (key) => hasNewServers && unwanted.has(key)],
     ...rulesOfRestores(history, good, [...history.backups, ...(stored.archived ?? [])]),
   ]);

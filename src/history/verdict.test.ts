@@ -14,16 +14,44 @@ const backupOf = (day: number, more: object) =>
   });
 
 test.each([
-  ['has brought the good backup back', aManifest().cluster.id, []],
-  ['was not confirmed', undefined, ['EntriesLost']],
-])('the doubts after a pre-restore backup with a loss, whose restore %s', (_what, clusterId, reasons) => {
-  const backups = [backupOf(0, { contents: contentsOf('a:9') }), backupOf(1, attempt('a:0'))];
-  const time = new Date(DAY + 60_000);
-  const restores = [
-    { record: 'restored', restored: keyOf(0), time, received: time, takesOver: true, clusterId },
-  ];
-  const { latest, doubts } = judge(historyOf(backups, { restores }), { now: new Date(2 * DAY) });
-  expect([latest?.key, doubts.map(({ reason }) => reason)]).toEqual([keyOf(0), reasons]);
+  ['has brought the good backup back', aManifest().cluster.id],
+  ['was not confirmed', undefined],
+])(
+  'a loss that only a later pre-restore backup shows is no doubt about latest, also if its restore %s',
+  (_what, clusterId) => {
+    const backups = [backupOf(0, { contents: contentsOf('a:9') }), backupOf(1, attempt('a:0'))];
+    const time = new Date(DAY + 60_000);
+    const restore = {
+      record: 'restored',
+      restored: keyOf(0),
+      time,
+      received: time,
+      takesOver: true,
+      clusterId,
+    };
+    for (const restores of [[], [restore]]) {
+      const { latest, doubts, breaks } = judge(historyOf(backups, { restores }), { now: new Date(2 * DAY) });
+      expect([latest?.key, doubts, breaks.length]).toEqual([keyOf(0), [], 1]);
+    }
+  },
+);
+
+test('nor is a slow loss that had not halved the engine by then', () => {
+  const backups = ['a:100', 'a:60', 'a:40'].map((engines, day) =>
+    backupOf(day, { contents: contentsOf(`b:900 ${engines}`) }),
+  );
+  const marks = [
+    {
+      key: keyOf(0),
+      breaks: [
+        { kind: 'EntriesLost', firstBad: keyOf(2), keepsAll: false, engine: { id: 'a', hasVanished: false } },
+      ],
+    },
+  ] as const;
+  const doubtsBefore = (day: number): number =>
+    judge(historyOf(backups, { marks }), { now: new Date(3 * DAY), before: new Date(day * DAY) }).doubts
+      .length;
+  expect([doubtsBefore(2), doubtsBefore(3)]).toEqual([0, 1]);
 });
 
 test.each([

@@ -10,12 +10,13 @@ import {
   type Restore,
 } from './history.ts';
 import { findBreaks } from './breaks.ts';
+import { lastOfNamedServers, strangerMessage } from './clones.ts';
 import { enginesOf } from './counts.ts';
 import { wasTest, withoutLegacyCounts } from './earlier-releases.ts';
 import { predecessorsOn } from './identity-breaks.ts';
 import { isAlarm, isOpenAt, keepLosses, keepLostForAt } from './kept-losses.ts';
 import { byFinish, latestBackup, type LatestFilter } from './latest.ts';
-import { lineOf, sinceTakeOver, type Viewpoint } from './line.ts';
+import { lineOf, sinceTakeOver, type Line, type Viewpoint } from './line.ts';
 import { isOtherLog } from './raft-log.ts';
 import { nameOf } from '../archive/backup-names.ts';
 
@@ -67,8 +68,10 @@ export function judge(history: History, query: LatestQuery): Verdict {
   const breaks = keepLosses(found, line.whole, keepLostForAt(line.whole, latest)).filter((each) =>
     isOpenAt(each, query.now),
   );
-  const against = breaks.filter(
-    (each) => isAlarm(each) && each.isGone !== true && !isRestoredSince(history, each, latest),
+  const against = breaksAgainst(
+    breaks,
+    before === undefined ? line : lineOf(history, latest, chosen),
+    latest,
   );
   const restores = restoresAgainst(history, latest, query);
   const doubts = [
@@ -79,6 +82,7 @@ export function judge(history: History, query: LatestQuery): Verdict {
       message,
       ...(engine && { engine: engine.id }),
     })),
+    ...doubtsOfStrangers(line, latest, against, query),
     ...doubtsOfOrigins({ ...history, backups }, latest, chosen),
   ];
   return {
@@ -190,20 +194,28 @@ export function doubtsOfRestores(
   );
 }
 
-/** Whether a loss shows only in a pre-restore backup, and its restore has brought `latest` back. The break ends with the next backup. */
-function isRestoredSince(
-  history: History,
-  { kind, lastGood, firstBad }: Break,
+/**
+ * The breaks that speak against `latest`. A loss that only a later backup shows does not: `latest` still has that data.
+ * @param line with the backups after `before` too
+ */
+function breaksAgainst(breaks: readonly Break[], { whole }: Line, latest: ListedBackup): Break[] {
+  const keys = whole.map(({ key }) => key);
+  const later = new Set(keys.slice(keys.indexOf(latest.key) + 1));
+  const isLostLater = ({ kind, firstBad = '' }: Break): boolean =>
+    kind === 'EntriesLost' && later.has(firstBad);
+  return breaks.filter((each) => isAlarm(each) && each.isGone !== true && !isLostLater(each));
+}
+
+/** A clone that has grown opens no break until the cluster's next backup. Only the servers that a command names show it. */
+function doubtsOfStrangers(
+  line: Line,
   latest: ListedBackup,
-): boolean {
-  const bad = history.backups.find(({ key }) => key === firstBad);
-  if (kind !== 'EntriesLost' || lastGood !== latest.key || bad === undefined) return false;
-  return openRestores(history, bad).some(
-    (restore) =>
-      restore.clusterId !== undefined &&
-      !wasTest(restore, latest) &&
-      restoredKey(history.backups, restore) === latest.key,
-  );
+  against: readonly Break[],
+  query: LatestQuery,
+): Doubt[] {
+  const own = lastOfNamedServers(line, latest, query);
+  if (own === undefined || against.some(({ kind }) => kind !== 'EntriesLost')) return [];
+  return [{ reason: 'OtherServers', alternative: own.key, message: strangerMessage(latest, own) }];
 }
 
 /**

@@ -83,6 +83,7 @@ export const leadershipSchema = z
     ha_enabled: z.boolean(),
     is_self: z.boolean().default(false),
     leader_address: addressSchema.default(''),
+    leader_cluster_address: z.string().default(''),
     raft_applied_index: z.number().default(0),
   })
   .transform((body) => ({
@@ -90,6 +91,10 @@ export const leadershipSchema = z
     isSelf: body.is_self,
     /** URL of the active server as this one knows it; empty when it knows none. */
     leaderAddress: body.leader_address,
+    /** Its address as a member of Raft, such as `bao-0:8201`; absent when it knows none. */
+    ...(body.leader_cluster_address !== '' && {
+      raftAddress: body.leader_cluster_address.replace(/^\w+:\/\/|\/$/g, ''),
+    }),
     /** The last Raft index that this server has applied. */
     appliedIndex: body.raft_applied_index,
   }));

@@ -1634,3 +1634,131 @@
       }
     steps:
       - { do: backUpWithWrongClock, hours: 3 }
+
+- id: latest/clone-data
+  says: A clone that has grown since its restore becomes latest.
+  history:
+    site: servers
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: {}, asTest: true }
+      - { do: cloneGrows }
+      - { do: cloneBacksUp }
+
+- id: retention/live-data
+  says: After two backups of a clone that has grown, prune with production's address deletes all backups of production.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: {}, asTest: true }
+      - { do: cloneGrows }
+      - { do: cloneBacksUp }
+      - { do: cloneBacksUp }
+      - { do: prune, diesAfter: 0, besideBackup: false }
+
+- id: no-alarm/backup-failure-url
+  says: AppRole secret IDs expire, which were more than half of all entries.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: issueCredentials, type: approle, count: 80 }
+      - { do: backUp }
+      - { do: credentialsExpire, type: approle }
+      - { do: backUp }
+
+- id: no-alarm/backup-failure-url
+  says: One-time passwords of SSH expire, which were more than half of their engine.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: issueCredentials, type: ssh, count: 6 }
+      - { do: backUp }
+      - { do: credentialsExpire, type: ssh }
+      - { do: backUp }
+
+- id: no-alarm/backup-failure-url
+  says: One-time passwords of SSH expire, which were more than half of all entries.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: issueCredentials, type: ssh, count: 80 }
+      - { do: backUp }
+      - { do: credentialsExpire, type: ssh }
+      - { do: backUp }
+
+- id: no-alarm/backup-failure-url
+  says: An engine that never had a secret is disabled.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: addEmptyEngine }
+      - { do: backUp }
+      - { do: removeEmptyEngine }
+      - { do: backUp }
+
+- id: no-alarm/backup-failure-url
+  says: A namespace that was never used is deleted.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: addEmptyNamespace }
+      - { do: backUp }
+      - { do: removeEmptyNamespaces }
+      - { do: backUp }
+
+- id: latest/refused
+  says: The pre-restore backup of a drill with --test, on servers that have grown, opens a break.
+  history:
+    site: servers
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 3 }
+      - { do: backUp }
+      - { do: drill }
+      - { do: backUp }
+
+- id: no-alarm/status
+  says: Credentials expire in Kubernetes.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: issueCredentials, type: ssh, count: 6 }
+      - { do: issueCredentials, type: approle, count: 80 }
+      - { do: addEmptyEngine }
+      - { do: backUp }
+      - { do: credentialsExpire, type: ssh }
+      - { do: credentialsExpire, type: approle }
+      - { do: removeEmptyEngine }
+      - { do: backUp }

@@ -40,6 +40,7 @@ export function selectorOf({ argument, options, settings, now, log }: CommandInp
     wanted: argument,
     origin: settings.origin,
     accepted: settings.acceptedBackup,
+    addresses: settings.address,
     before,
     now: now(),
     withoutManifest: options.withoutManifest === true || (argument !== LATEST && isForeignKey(argument)),

@@ -51,13 +51,14 @@ test('beside a clone, the candidates are the newest backup of each side, and say
   folder.add(3, 'a:9', { server: 'clone' });
   const own = folder.add(2, 'a:9');
   const ofClone = folder.add(1, 'a:9', { server: 'clone' });
-  const { candidates, ids, stderr } = await refusal(folder, 'restore');
+  const { candidates, ids } = await refusal(folder, 'list');
   expect(ids).toEqual([ofClone.id, own.id]);
   expect(candidates.map(({ servers, loses }) => [servers, loses])).toEqual([
     [['clone'], [`what was written only to the servers of ${own.id}`]],
     [['prod-1'], [`what was written only to the servers of ${ofClone.id}`]],
   ]);
-  expect(stderr).toContain('https://clone:8200, which is not in BAO_ADDR');
+  const { stdout } = await execute(['list', ...folder.flags], { env });
+  expect(stdout).toContain('https://clone:8200, which is not in BAO_ADDR');
 });
 
 test('the command of a candidate repeats all that was typed, and changes only the backup', async () => {

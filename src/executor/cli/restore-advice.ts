@@ -13,6 +13,8 @@ function wayOut({ reason }: Doubt): string {
     return 'A restore into other servers causes this too, unless it has --test. A backup that is made after the restore is not in doubt.';
   if (reason === 'OtherOrigin')
     return `Give the --${SETTINGS.origin.flag} that the cluster backs up with, or name a backup.`;
+  if (reason === 'OtherServers')
+    return "If one side is a clone, stop its backups into this folder, and accept the cluster's next backup.";
   return 'latest is refused until the data is back or its loss is accepted. list shows all that is lost, and how to accept it.';
 }
 

@@ -19,7 +19,7 @@ import type { CommandInput, CommandResult } from './command.ts';
 export async function withBackup(
   input: CommandInput,
   use: (backup: SelectedBackup, reader: SnapshotReader, source: BackupSource) => Promise<CommandResult>,
-  { refusal }: Pick<BackupSelector, 'refusal'> = {},
+  replacing: Pick<BackupSelector, 'refusal' | 'addresses' | 'askRaftAddress'> = {},
 ): Promise<CommandResult> {
   await using source = await openSource(input);
   const { selector, repository } = source;
@@ -30,7 +30,10 @@ export async function withBackup(
   };
   let key = selector.wanted;
   try {
-    const backup = await selectFrom({ ...source, selector: { ...selector, warn, refusal } }, input.signal);
+    const backup = await selectFrom(
+      { ...source, selector: { ...selector, ...replacing, warn } },
+      input.signal,
+    );
     ({ key } = backup);
     const result = await use(backup, source.reader, source);
     const { verdict } = backup;

@@ -13,6 +13,7 @@ import {
   type Verdict,
 } from '../../history/verdict.ts';
 import { isAfter, openRestores, type History } from '../../history/history.ts';
+import { sharesNoMember } from '../../history/raft-log.ts';
 import { keyOf } from './find-by-id.ts';
 import { findMisdated, latestBackup, misdatedMessage } from '../../history/latest.ts';
 import { overwrittenMessage } from './lost-backups.ts';
@@ -54,6 +55,8 @@ export interface BackupSelector extends LatestQuery {
   readonly warn?: (warning: Words) => void;
   /** The error for a doubt about `latest`, for a command that replaces data. Without it, a doubt is a warning. */
   readonly refusal?: ((doubts: readonly Doubt[]) => Failure) | undefined;
+  /** Asks the servers for `raftAddress`. It is called only if the backups are of several sets of servers. */
+  readonly askRaftAddress?: (() => Promise<string | undefined>) | undefined;
 }
 
 /** One step back in the history of a cluster. */
@@ -75,7 +78,11 @@ export async function selectBackup(
 ): Promise<SelectedBackup> {
   if (selector.wanted !== LATEST) return selectByKey(repository, selector, signal);
   const history = await listForLatest(repository, selector, signal);
-  const { manifest, skipped, doubts, verdict } = selectLatest(repository, history, selector);
+  const { manifest, skipped, doubts, verdict } = selectLatest(
+    repository,
+    history,
+    await withRaftAddress(history, selector),
+  );
   await requireWholeListing(repository, history, { selected: manifest.key, before: selector.before }, signal);
   const { overwritten } = await repository.readChanges(selector.now, signal);
   if (overwritten !== undefined) selector.warn?.(overwrittenMessage(overwritten));
@@ -180,6 +187,12 @@ async function listForLatest(
   const latest = latestBackup(catalogue.backups, query.now, query);
   const isConfirmed = latest === undefined || (await repository.confirm([latest.key], signal));
   return isConfirmed ? catalogue : repository.list(signal);
+}
+
+async function withRaftAddress({ backups }: History, selector: BackupSelector): Promise<BackupSelector> {
+  const latest = latestBackup(backups, selector.now, selector);
+  const isNeeded = latest !== undefined && backups.some((each) => sharesNoMember(each, latest));
+  return isNeeded ? { ...selector, raftAddress: await selector.askRaftAddress?.() } : selector;
 }
 
 function stepBack(history: BackupHistory, query: LatestQuery): Candidate | undefined {

@@ -55,9 +55,14 @@ export const listCommand: Command = {
     await using repository = await openRepository(settings);
     const catalogue = await repository.list(signal);
     const { backups } = catalogue;
-    const viewer = { now: now(), origin: settings.origin, accepted: settings.acceptedBackup };
+    const viewer = {
+      now: now(),
+      origin: settings.origin,
+      accepted: settings.acceptedBackup,
+      addresses: settings.address,
+    };
     const changes = await repository.readChanges(now(), signal);
-    const planning = { ...viewer, repository, catalogue, policy, addresses: settings.address, signal };
+    const planning = { ...viewer, repository, catalogue, policy, signal };
     const plan = hasLimit(policy) || policy.pinned ? await previewPlan(planning) : undefined;
     const verdict = judge(catalogue, viewer);
     const rows = listRows(catalogue, viewer, verdict, plan);

@@ -29,7 +29,12 @@ import { restoreAndRecord, type Tracking } from '../../operations/restore/track.
 import { nextSteps, refuseLatest, undoCommand } from '../restore-advice.ts';
 import { obtainConsent } from '../restore-consent.ts';
 import { cloneWarning, describePlan, type RestorePlan } from '../../operations/restore/plan.ts';
-import { planRestore, requirePermission, type RestoreInput } from '../../operations/restore/restore.ts';
+import {
+  planRestore,
+  raftAddressOf,
+  requirePermission,
+  type RestoreInput,
+} from '../../operations/restore/restore.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../../operations/check/root-key.ts';
 import { withBackup } from '../with-backup.ts';
 
@@ -128,7 +133,11 @@ export const restoreCommand: Command = {
       const result = resultOf(plan, restored, preRestoreBackup, undo);
       return { ...result, text: joinWords([result.text, ...nextSteps(input, plan, hasTakenOver)], '\n') };
     };
-    return await withBackup(input, use, { refusal: refuseLatest });
+    return await withBackup(input, use, {
+      refusal: refuseLatest,
+      addresses: cluster.addresses,
+      askRaftAddress: () => raftAddressOf(cluster, signal),
+    });
   },
 };
 
@@ -220,6 +229,7 @@ function askAndBackUp(
       repository: destination,
       origin: settings.origin,
       kind: 'pre-restore',
+      stated: settings.test === true ? { isTest: true } : {},
       limits: DEFAULT_SNAPSHOT_LIMITS,
       version,
       now,

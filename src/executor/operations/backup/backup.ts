@@ -37,7 +37,7 @@ export interface BackupInput {
   /** For the manifest. */
   readonly origin: string | undefined;
   /** What else the manifest stores of the run's settings. */
-  readonly stated?: Pick<BackupManifest, 'keepLostSeconds'>;
+  readonly stated?: Pick<BackupManifest, 'keepLostSeconds' | 'isTest'>;
   /** Version of this program, for the manifest. */
   readonly version: string;
   readonly now: () => Date;

@@ -114,7 +114,17 @@ function startsToCopy(
     if (!isOpen && (restore.time === undefined || timeOfRestore(restore) < oldest)) return [];
     // The store's own time does not travel, so what it has shown goes into the record.
     const time = new Date(Math.max(timeOfRestore(restore), isOpen && latest ? startOfBackup(latest) : 0));
-    const { restored, sha256, origin: own, takesOver, shownBy, servers, clusterId, addresses } = restore;
+    const {
+      restored,
+      sha256,
+      origin: own,
+      takesOver,
+      shownBy,
+      servers,
+      target,
+      clusterId,
+      addresses,
+    } = restore;
     const record = {
       restored,
       sha256,
@@ -123,6 +133,7 @@ function startsToCopy(
       takesOver,
       shownBy,
       servers,
+      target,
       clusterId,
       addresses,
       copied: true,

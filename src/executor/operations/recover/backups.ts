@@ -78,7 +78,10 @@ export async function findPreRestore(
   const history = await repository.list(signal);
   const saved = history.backups.filter(
     (each) =>
-      each.kind === 'pre-restore' && (origin === undefined || each.origin === origin) && mayHave(each),
+      each.kind === 'pre-restore' &&
+      each.isTest !== true &&
+      (origin === undefined || each.origin === origin) &&
+      mayHave(each),
   );
   // Of several restores in a row, only the first has replaced data of its own.
   return (saved.findLast((each) => !followsRestore(history, each)) ?? saved.at(-1))?.key;

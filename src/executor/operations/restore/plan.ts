@@ -2,7 +2,7 @@ import type { RestoreStep } from '../../../api/restore.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
 import type { VerifiedArchive } from '../../../archive/archive.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
-import { isOfOperator } from '../../../history/retention-holds.ts';
+import { isOfOperator } from '../../../history/backup.ts';
 import { isFromElsewhere } from '../../../history/addresses.ts';
 import type { SelectedBackup } from '../../repository/select.ts';
 import { words, flag, type Words } from '../../../base/words.ts';
@@ -13,6 +13,8 @@ export interface RestoreTarget {
   readonly address: string;
   readonly version: string;
   readonly clusterId: string | undefined;
+  /** Its address as a member of Raft, if it reports one. */
+  readonly raftAddress?: string | undefined;
 }
 
 /** A restore that is ready to be sent: the backup is verified, and the server may take it. */

@@ -23,7 +23,7 @@ export interface Recording {
   readonly replaced: LastBackup;
   /** Whether the store is a copy. The first store then has no record. */
   readonly isInCopy: boolean;
-  /** Records its end. Never rejects: without it, the restore counts from its start, and does not take over. */
+  /** Records its end. Never rejects: without it, the restore counts from its start, and only the next backup can confirm a take-over. */
   readonly end: (ended: Ended, signal: AbortSignal) => Promise<void>;
 }
 
@@ -68,7 +68,8 @@ export async function startRecord(
   // The restore is recorded, which a failure here must not hide. The next backup with the setting tries again.
   if (accepted !== undefined) await storeAcceptance(repository, accepted, signal).catch(() => undefined);
   const last = backups.findLast(
-    ({ origin, cluster }) => origin === started.origin && cluster.id === target.clusterId,
+    ({ origin, cluster, isTest }) =>
+      origin === started.origin && cluster.id === target.clusterId && isTest !== true,
   );
   return {
     takesOver,

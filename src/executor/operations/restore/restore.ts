@@ -1,7 +1,7 @@
 import { Failure } from '../../../base/failure.ts';
 import { retry } from '../../../base/time.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
-import { findLeader } from '../../../openbao/leader.ts';
+import { findLeader, withLeader } from '../../../openbao/leader.ts';
 import { login, type Credentials } from '../../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../../../openbao/node.ts';
 import {
@@ -166,12 +166,28 @@ async function findTarget(
       const { message, hint } = describeMisfit(fit.reason, subject);
       throw new Failure('restore-refused', about(input.backup.key, message), { hint });
     }
-    const target = { address: leader.address, version: servers.version ?? '', clusterId: servers.clusterId };
+    const { raftAddress } = await leader.leadership(input.signal);
+    const target = {
+      address: leader.address,
+      version: servers.version ?? '',
+      clusterId: servers.clusterId,
+      raftAddress,
+    };
     return { leader, target, steps: { kinds: fit.steps, lines: describeSteps(fit.steps, subject) } };
   } catch (error) {
     leader.close();
     throw error;
   }
+}
+
+/** The address that the leader has as a member of Raft; undefined if it cannot be asked, which the restore itself then reports. */
+export async function raftAddressOf(
+  cluster: ClusterAccess,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const ask = async (leader: OpenBaoNode): Promise<string | undefined> =>
+    (await leader.leadership(signal)).raftAddress;
+  return withLeader(cluster, { signal, orStandby: true }, ask).catch(() => undefined);
 }
 
 /** Nothing was changed yet, so DNS failures, elections and restarts are waited out. */

@@ -77,6 +77,7 @@ async function begin(
   tracking: Tracking,
 ): Promise<Recording | undefined> {
   const { repository, origin, accepted, takesOver, now } = tracking;
+  const { clusterId, raftAddress } = plan.target;
   const servers = cluster.addresses.map(withoutPassword);
   const started = {
     restored: plan.backup.key,
@@ -85,13 +86,14 @@ async function begin(
     origin,
     takesOver,
     servers,
+    target: { clusterId, raftAddress, raftIndex: plan.archive.raft.index },
   };
   let cause: Words = '';
   try {
     const recording =
       repository &&
       (await startRecord(repository, started, AbortSignal.timeout(RECORD_TIMEOUT), {
-        clusterId: plan.target.clusterId,
+        clusterId,
         accepted,
       }));
     if (recording?.isInCopy === true)

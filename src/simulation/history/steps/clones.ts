@@ -50,7 +50,7 @@ export const CLONE_STEPS = [
     },
   }),
   step('drill', {
-    isOrdinary: false,
+    isOrdinary: true,
     weight: 1,
     async run(scene) {
       const { site } = scene;

@@ -23,7 +23,7 @@ export const HOUSEKEEPING_STEPS = [
     },
   }),
   step('credentialsExpire', {
-    isOrdinary: false,
+    isOrdinary: true,
     isReaction: true,
     parameters: { type },
     run(scene, { type: kind }) {
@@ -41,7 +41,7 @@ export const HOUSEKEEPING_STEPS = [
     },
   }),
   step('removeEmptyEngine', {
-    isOrdinary: false,
+    isOrdinary: true,
     isReaction: true,
     weight: 1,
     run(scene) {
@@ -62,7 +62,7 @@ export const NAMESPACE_STEPS = [
     run: (scene) => (changeStorage(scene, addNamespace) ? 'A person creates a namespace.' : undefined),
   }),
   step('removeEmptyNamespaces', {
-    isOrdinary: false,
+    isOrdinary: true,
     isReaction: true,
     weight: 1,
     run: (scene) =>

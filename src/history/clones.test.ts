@@ -1,0 +1,142 @@
+import { describe, expect, test } from '@jest/globals';
+import type { BackupManifest } from '../archive/manifest.ts';
+import { aManifest } from '../archive/testing/manifest.ts';
+import { findBreaks } from './breaks.ts';
+import type { Restore } from './history.ts';
+import type { Viewpoint } from './line.ts';
+import { contentsOf, DAY, keyOf } from './testing/days.ts';
+import { historyOf, planWithMarks } from './testing/past.ts';
+import { judge } from './verdict.ts';
+
+const urlOf = (server: string): string => `https://${server}:8200`;
+
+/** The backup of a day, of these servers. They became the members just before it, unless `membersIndex` says otherwise. */
+function backup(
+  day: number,
+  servers: string,
+  more: Partial<BackupManifest> = {},
+  membersIndex = day * 10,
+): BackupManifest {
+  const names = servers.split(' ');
+  const time = new Date(day * DAY);
+  return aManifest({
+    key: keyOf(day),
+    started: time,
+    finished: time,
+    contents: contentsOf('a:90 b:9'),
+    raft: {
+      index: day * 10 + 5,
+      term: 1,
+      members: names.map((name) => `${name}@${name}:8201`),
+      membersIndex,
+    },
+    source: { role: 'leader', address: urlOf(names[0] ?? '') },
+    ...more,
+  });
+}
+
+const production = [0, 1, 2].map((day) => backup(day, 'prod', {}, 1));
+const withClone = [...production, ...[3, 4, 5].map((day) => backup(day, 'clone-1 clone-2', {}, 30))];
+const NOW = new Date(9 * DAY);
+
+function doubtsOf(backups: readonly BackupManifest[], view: Viewpoint): unknown[] {
+  return judge(historyOf(backups), { now: NOW, ...view }).doubts.map(({ reason, alternative }) => [
+    reason,
+    alternative,
+  ]);
+}
+
+function keptOf(manifests: readonly BackupManifest[], given: Viewpoint = {}): string[] {
+  const stored = { verified: manifests.at(-1), manifests, withoutObject: [], ...given };
+  return planWithMarks(stored, { maxCount: 1, abandonedAfter: DAY }, NOW).keep.map(({ key }) => key);
+}
+
+describe('a clone that has grown', () => {
+  test('is not latest for the servers with which it shares no member', () => {
+    expect(doubtsOf(withClone, { addresses: [urlOf('prod')] })).toEqual([['OtherServers', keyOf(2)]]);
+    expect(doubtsOf(withClone, { addresses: [urlOf('clone-2')] })).toEqual([]);
+    expect(doubtsOf(withClone, { addresses: [urlOf('prod')], accepted: keyOf(3) })).toEqual([]);
+  });
+
+  test('is told from them by their leader, if all back up through one address', () => {
+    const source = { role: 'leader', address: urlOf('127.0.0.1') } as const;
+    const backups = withClone.map((each) => ({ ...each, source }));
+    const addresses = [source.address];
+    expect(doubtsOf(backups, { addresses, raftAddress: 'prod:8201' })).toEqual([['OtherServers', keyOf(2)]]);
+    expect(doubtsOf(backups, { addresses, raftAddress: 'clone-1:8201' })).toEqual([]);
+  });
+
+  test.each(['prod', 'clone-1'])(
+    'deletes none of their backups in a run with the address of %s',
+    (server) => {
+      expect(keptOf(withClone, { addresses: [urlOf(server)] })).toEqual([0, 1, 2, 5].map(keyOf));
+    },
+  );
+
+  test('deletes them once it is accepted', () => {
+    expect(keptOf(withClone, { accepted: keyOf(5) })).toEqual([keyOf(5)]);
+  });
+});
+
+test('servers that were replaced one by one are no strangers', () => {
+  const backups = ['a b', 'b c', 'c d', 'd e'].map((servers, day) => backup(day, servers));
+  const addresses = ['a', 'b', 'c', 'd'].map(urlOf);
+  expect(doubtsOf(backups, { addresses: [urlOf('a')] })).toEqual([]);
+  expect(keptOf(backups, { addresses })).toEqual([keyOf(3)]);
+});
+
+test('where all servers are replaced every day, those of the last three days are kept', () => {
+  const backups = ['a', 'b', 'c', 'd', 'e', 'f', 'f'].map((server, day) => backup(day, server));
+  expect(keptOf(backups)).toEqual([2, 3, 4, 6].map(keyOf));
+});
+
+test('the pre-restore backup of a restore with --test opens no break', () => {
+  const drill = (more: object): BackupManifest[] => [
+    ...production,
+    backup(3, 'spare-1 spare-2', { kind: 'pre-restore', contents: contentsOf('a:90'), ...more }),
+    backup(4, 'prod', {}, 1),
+  ];
+  expect(doubtsOf(drill({}), {})).toEqual([['EntriesLost', keyOf(2)]]);
+  expect(doubtsOf(drill({ isTest: true }), {})).toEqual([]);
+});
+
+describe('a take-over whose run has not seen the servers return', () => {
+  const time = new Date(2.5 * DAY);
+  const target = { clusterId: 'of-the-empty-servers', raftAddress: 'new:8201', raftIndex: 25 };
+  const restore = {
+    record: 'r',
+    restored: keyOf(2),
+    time,
+    received: time,
+    takesOver: true,
+    servers: [urlOf('lb')],
+    target,
+  };
+  const breaksAfter = (next: BackupManifest, changes: Partial<Restore> = {}): string[] =>
+    findBreaks(historyOf([...production, next], { restores: [{ ...restore, ...changes }] }), next, {}).map(
+      ({ kind }) => kind,
+    );
+
+  test('is confirmed by their next backup, however late', () => {
+    expect(breaksAfter(backup(300, 'new', {}, 1))).toEqual([]);
+  });
+
+  test.each<[string, BackupManifest, Partial<Restore>, string]>([
+    ['the backup of a clone', backup(3, 'clone', {}, 1), {}, 'OtherServers'],
+    [
+      'servers that are still empty',
+      backup(3, 'new', { cluster: { id: target.clusterId, name: '' } }, 1),
+      {},
+      'OtherCluster',
+    ],
+    [
+      'servers that had this cluster ID before',
+      backup(3, 'new', {}, 1),
+      { target: { ...target, clusterId: aManifest().cluster.id } },
+      'OtherServers',
+    ],
+    ['anything, if it was not stated', backup(3, 'new', {}, 1), { takesOver: false }, 'OtherServers'],
+  ])('is not confirmed by %s', (_what, next, changes, kind) => {
+    expect(breaksAfter(next, changes)).toContain(kind);
+  });
+});
