@@ -14,12 +14,17 @@ export type StoredTimes = ReadonlyMap<string, Date>;
  */
 export function inOrder<T extends BackupManifest>(manifests: readonly T[], modified?: StoredTimes): T[] {
   const stored = ({ key, finished }: BackupManifest): Date => modified?.get(key) ?? finished;
-  const isLater = (one: BackupManifest, other: BackupManifest): boolean =>
-    one.cluster.id === other.cluster.id &&
-    one.raft.index > other.raft.index &&
-    stored(one) > stored(other) &&
-    isFirstHand(other.finished, stored(other)) &&
-    !isOtherLog(one, other);
+  const isLater = (one: BackupManifest, other: BackupManifest): boolean => {
+    if (one.cluster.id !== other.cluster.id || stored(one) <= stored(other)) return false;
+    // Such a date is no evidence, so the store decides unless the log contradicts it.
+    if (isAhead(other.started, stored(other)))
+      return isOtherLog(one, other) || one.raft.index >= other.raft.index;
+    return (
+      one.raft.index > other.raft.index &&
+      isFirstHand(other.finished, stored(other)) &&
+      !isOtherLog(one, other)
+    );
+  };
   const dated = manifests.toSorted((a, b) => a.started.getTime() - b.started.getTime() || byKey(a, b));
   const history: T[] = [];
   for (const next of dated) {
@@ -36,6 +41,11 @@ export function inOrder<T extends BackupManifest>(manifests: readonly T[], modif
 /** Whether a store's time is that of a backup. After a move of the bucket it is that of the move. */
 export function isFirstHand(finished: Date, stored: Date): boolean {
   return stored.getTime() <= finished.getTime() + SKEW;
+}
+
+/** Whether a backup is dated after the store received it, which no move of the bucket explains. */
+function isAhead(started: Date, stored: Date): boolean {
+  return started.getTime() > stored.getTime() + SKEW;
 }
 
 /** Milliseconds by which correctly set clocks may differ. */
@@ -75,8 +85,7 @@ function dropMisdatedOfOtherClusters<T extends BackupManifest>(
   const { clusterId = '', time = new Date(0) } = parseObjectKey(accepted) ?? {};
   return open.filter(({ key, cluster, started }) => {
     const stored = modified?.get(key) ?? started;
-    const isAhead = started.getTime() > stored.getTime() + SKEW;
-    return !isAhead || stored >= time || cluster.id.startsWith(clusterId);
+    return !isAhead(started, stored) || stored >= time || cluster.id.startsWith(clusterId);
   });
 }
 

@@ -121,21 +121,26 @@ export function rulesOfRestores(
  * @param isThinned whether old backups are kept while those between them are deleted
  */
 export function rulesOfDecisions(
-  { restores }: History,
+  history: History,
   line: Line,
   unwanted: ReadonlySet<string>,
   isThinned: boolean,
 ): Rule[] {
   const { whole, steps, accepted = '' } = line;
-  const oldest = whole.find((each) => isOrdinary(each) && !unwanted.has(each.key))?.key ?? '';
+  const witness = witnessOfOrigin(history, line, unwanted);
+  const oldest =
+    whole.find((each) => isOrdinary(each) && (each.key === witness || !unwanted.has(each.key)))?.key ?? '';
   const start = whole.length - steps.length;
   const first = whole[start]?.key ?? '';
   // Once the accepted backup is deleted, only its key is left to go by, which a wrong clock or a copy's times contradict.
   const isMisdated = start > 0 && whole.some(({ key }, at) => (at < start ? key > first : key < first));
   const isBoundary = (key: string): boolean =>
-    (isMisdated && key === first) || (isThinned && key > oldest && backupName(key) === backupName(accepted));
+    (isMisdated && key === first) ||
+    ((isThinned || witness !== undefined) && key > oldest && backupName(key) === backupName(accepted));
   // The restores of earlier releases have no record of their own, and go with their backup.
-  const marked = new Set(restores.flatMap(({ beside, takesOver }) => (takesOver === true ? beside : [])));
+  const marked = new Set(
+    history.restores.flatMap(({ beside, takesOver }) => (takesOver === true ? beside : [])),
+  );
   const implied = new Set(
     steps.flatMap(({ takeOver }, at) =>
       takeOver && takeOver.key === undefined ? steps[at - 1]?.backup.key : [],
@@ -147,7 +152,28 @@ export function rulesOfDecisions(
       'ShowsRestore',
       (key) => unwanted.has(key) && key > oldest && key >= first && (marked.has(key) || implied.has(key)),
     ],
+    ['ShowsOrigin', (key) => key === witness],
   ];
+}
+
+/**
+ * Key of a backup to keep from before the last one of each other origin with this cluster ID, such as a clone. Without it, this origin
+ * would look like the successor of that one, and like having lost its data.
+ * @param unwanted keys of the backups that have no other reason
+ */
+function witnessOfOrigin(
+  { backups }: History,
+  { whole }: Line,
+  unwanted: ReadonlySet<string>,
+): string | undefined {
+  const ordinary = whole.filter(isOrdinary);
+  const [origins, newest] = [new Set(whole.map(({ origin }) => origin)), ordinary.at(-1)];
+  const others = backups.filter(
+    (each) => isOrdinary(each) && !origins.has(each.origin) && each.cluster.id === newest?.cluster.id,
+  );
+  const [end = ''] = [...new Map(others.map(({ origin, key }) => [origin, key])).values()].sort();
+  const before = ordinary.filter(({ origin, key }) => origin === newest?.origin && key < end);
+  return before.every(({ key }) => unwanted.has(key)) ? before.at(-1)?.key : undefined;
 }
 
 /** A manifest without its snapshot. Deleting a backup leaves one for a moment, and so does a copy by another tool. Anything else is a loss. */

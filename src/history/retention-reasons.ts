@@ -35,6 +35,7 @@ const KEEP_REASONS = {
   Restored: 'it was restored, and no backup has been made since',
   MayBeRestored: 'the record of a restore cannot be read, and no backup has been made since',
   ShowsRestore: 'it shows that older data was replaced on purpose',
+  ShowsOrigin: 'it shows that this origin is older than a backup of another, and so is not its successor',
 } as const;
 
 /** A reason to keep a backup. */

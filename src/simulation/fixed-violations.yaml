@@ -1762,3 +1762,46 @@
       - { do: credentialsExpire, type: approle }
       - { do: removeEmptyEngine }
       - { do: backUp }
+
+- id: comes-to-rest/writes
+  says: Once retention has deleted the backups from before a clone's, production counts as the successor of the clone's origin, and as having lost its data.
+  history:
+    site: servers
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: true, retention: {} }
+      - { do: cloneBacksUp }
+      - { do: write, engine: apps, count: 12 }
+      - { do: copy, diesAfter: 0 }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: backUp }
+
+- id: latest/clone-data
+  says: The acceptance of a backup from a clock that is ahead also covers the later backups of a clone.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: {} }
+      - { do: cloneBacksUp }
+      - { do: backUpWithWrongClock, hours: 3 }
+      - { do: accept }
+      - { do: cloneBacksUp }
+
+- id: reaches-health/failure-url
+  says: A backup from a clock that is ahead counts as later than those of rebuilt servers, so no acceptance ends their break.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUpWithWrongClock, hours: 3 }
+      - { do: rebuildServers, sameAddresses: false }

@@ -1,0 +1,32 @@
+import { expect, test } from '@jest/globals';
+import { aManifest } from '../archive/testing/manifest.ts';
+import type { ListedBackup } from './backup.ts';
+import { findBreaks } from './breaks.ts';
+import { historyOf } from './testing/past.ts';
+
+const at = (hour: number): Date => new Date(Date.UTC(2027, 0, 4, hour));
+
+/** A backup of the only server of a cluster, which is dated at one hour and was stored at another. */
+function backup(server: string, index: number, dated: number, stored = dated): ListedBackup {
+  const raft = { index, term: 2, members: [server], membersIndex: 1 };
+  const manifest = aManifest({ key: `ns/bao/${dated}`, raft, started: at(dated), finished: at(dated) });
+  return { ...manifest, stored: at(stored) };
+}
+
+const ahead = backup('old', 40, 20, 10);
+
+function breaksAt(newest: ListedBackup, others: readonly ListedBackup[], accepted?: string): string[] {
+  return findBreaks(historyOf([...others, newest]), newest, { accepted }).map(({ kind }) => kind);
+}
+
+test('a backup of rebuilt servers can be accepted after one from a clock that was ahead', () => {
+  const rebuilt = backup('new', 45, 11);
+  expect(breaksAt(rebuilt, [ahead])).toEqual(['OtherServers']);
+  expect(breaksAt(rebuilt, [ahead], rebuilt.key)).toEqual([]);
+});
+
+test('the acceptance of a backup from a clock that was ahead does not cover a later one of a clone', () => {
+  const clone = backup('clone', 45, 11);
+  expect(breaksAt(clone, [ahead], ahead.key)).toEqual(['OtherServers']);
+  expect(breaksAt(backup('old', 40, 12), [ahead, clone], ahead.key)).toContain('OtherServers');
+});
