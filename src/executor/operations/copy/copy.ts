@@ -58,7 +58,8 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
     outcome = await copyWanted(run, { skipped, copied, notes });
   } catch (error) {
     if (!isStoreFull(error)) throw error;
-    const freed = await makeRoom(run, { wanted: wantedBackups(run, new Set(skipped.keys())), copied }, error);
+    const leftOut = new Set(skipped.keys());
+    const freed = await makeRoom(run, { wanted: wantedBackups(run, leftOut), leftOut, copied }, error);
     const rest = await copyBackups(input);
     return { ...rest, copied: [...copied, ...rest.copied], deleted: [...freed, ...rest.deleted] };
   }
@@ -217,7 +218,7 @@ async function copyWanted(run: Run, done: Done): Promise<Omit<Copied, 'copied'>>
       if (await copyOne(run, backup, done)) present.add(keyBelow(prefix, backup.key));
       else leftOut.add(backup.key);
     }
-    if (leftOut.size === before) return { wanted, isUnchanged };
+    if (leftOut.size === before) return { wanted, leftOut, isUnchanged };
     // An older backup may take the place of one that was left out.
     wanted = wantedBackups(run, leftOut);
   }

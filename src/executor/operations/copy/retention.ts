@@ -14,7 +14,7 @@ import { snapshotKeyOf } from '../../repository/listing.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
 import { mayBeRunning, newerUnusable } from '../../repository/unusable.ts';
 import { inDestination, type Transfer } from './copy-backup.ts';
-import { keyBelow, pastOfBoth, type CopyPlanning } from './plan.ts';
+import { keyBelow, pastOfBoth, wantedBackups, type CopyPlanning } from './plan.ts';
 import { words, type Words } from '../../../base/words.ts';
 
 /** The setting for pins would be that of the source. */
@@ -37,6 +37,8 @@ export interface Retained {
 export interface Copied {
   /** The source's backups that the next run would copy again. They are never deleted. */
   readonly wanted: readonly ListedBackup[];
+  /** Keys in the source of those that cannot be copied. */
+  readonly leftOut: ReadonlySet<string>;
   /** Keys in the destination that this run has copied, and so verified. */
   readonly copied: readonly string[];
   /** Whether it had nothing to write, so that its first listing of the destination is still true. */
@@ -96,14 +98,14 @@ function madeIn(
 /** Lists the destination. Snapshots without a manifest that the source no longer has get one, as after a backup. */
 async function listCompleted(
   run: Transfer & CopyPlanning,
-  { copied, isUnchanged }: Copied,
-): Promise<{ readonly catalogue: Catalogue; readonly notes: readonly Words[] }> {
+  { wanted, leftOut, copied, isUnchanged }: Copied,
+): Promise<Pick<Copied, 'wanted'> & { readonly catalogue: Catalogue; readonly notes: readonly Words[] }> {
   const { destination, from, prefix, signal } = run;
   const catalogue = isUnchanged
     ? run.to
     : await destination.list(signal, copied.toSorted().at(-1)).catch(inDestination);
   const made = madeIn(run, catalogue, copied);
-  if (made === undefined) return { catalogue, notes: [] };
+  if (made === undefined) return { catalogue, wanted, notes: [] };
   const inSource = new Set([...from.backups, ...from.unusable].map(({ key }) => keyBelow(prefix, key)));
   // One that was not there at the start belongs to another run.
   const left = new Set(run.to.orphans.map(({ key }) => key)).difference(inSource);
@@ -112,14 +114,17 @@ async function listCompleted(
     .filter(({ key }) => left.has(key))
     .map((each) => ({ ...each, modified: parseObjectKey(each.key)?.time ?? each.modified }));
   const { adopted, notes } = await adoptOrphans(destination, { ...catalogue, orphans }, made, signal);
-  return { catalogue: adopted.length > 0 ? await destination.list(signal) : catalogue, notes };
+  if (adopted.length === 0) return { catalogue, wanted, notes };
+  const to = await destination.list(signal);
+  // An adopted backup may displace one that was wanted.
+  return { catalogue: to, wanted: wantedBackups({ ...run, to }, leftOut), notes };
 }
 
 /** Applies the destination's own retention, with the same checks and the same guard as after a backup. */
 export async function retainCopy(run: Transfer & CopyPlanning, done: Copied): Promise<Retained> {
   const { destination: repository, policy, now, signal } = run;
-  const { wanted, copied } = done;
-  const { catalogue, notes: aboutOrphans } = await listCompleted(run, done);
+  const { copied } = done;
+  const { catalogue, wanted, notes: aboutOrphans } = await listCompleted(run, done);
   const made = madeIn(run, catalogue, copied);
   const checked = keepBackupsStillCopied(
     run,
