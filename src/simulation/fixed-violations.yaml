@@ -1,5 +1,110 @@
 # Histories that once showed a fault. Their violation must not occur again.
 
+- id: no-alarm/backup-failure-url
+  says: With keepLostFor, an engine is removed, and its last backup expires.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1, keepLostForDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: secret, count: 12 }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: removeEngine, engine: apps }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: nights, count: 3 }
+      - { do: backUp }
+
+- id: retention/lost-engine
+  says: With keepLostFor, the copy keeps the last backup of a removed engine beyond its count.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1, keepLostForDays: 2 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: secret, count: 12 }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: copy, diesAfter: 0 }
+      - { do: removeEngine, engine: apps }
+      - { do: backUp }
+      - { do: copy, diesAfter: 0 }
+      - { do: backUp }
+      - { do: copy, diesAfter: 0 }
+      - { do: backUp }
+      - { do: copy, diesAfter: 0 }
+      - { do: backUp }
+      - { do: copy, diesAfter: 0 }
+      - { do: backUp }
+      - { do: copy, diesAfter: 0 }
+      - { do: backUp }
+      - { do: copy, diesAfter: 0 }
+      - { do: backUp }
+      - { do: copy, diesAfter: 0 }
+
+- id: no-alarm/status
+  says: With keepLostFor, an engine is removed in Kubernetes.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1, keepLostForDays: 2 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: secret, count: 12 }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: removeEngine, engine: apps }
+      - { do: backUp }
+      - { do: nights, count: 3 }
+
+- id: green-backup/lost-engine
+  says: With keepLostFor, the loss of most entries stays a break.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1, keepLostForDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: secret, count: 12 }
+      - { do: write, engine: secret, count: 12 }
+      - { do: write, engine: secret, count: 12 }
+      - { do: write, engine: secret, count: 12 }
+      - { do: backUp }
+      - { do: disableEngine, engine: secret }
+      - { do: backUp }
+      - { do: nights, count: 3 }
+
 - id: retention/live-data
   says: three clusters, and the first is restored
   history:
@@ -1805,3 +1910,28 @@
     steps:
       - { do: backUpWithWrongClock, hours: 3 }
       - { do: rebuildServers, sameAddresses: false }
+
+- id: comes-to-rest/writes
+  says: A copy completes a snapshot that a killed run has left, and deletes the backup that this displaces only in its next run.
+  history:
+    site: servers
+    seed: 4
+    setup:
+      {
+        members: 1,
+        retention: { monthly: 12 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: backUp }
+      - { do: copy, diesAfter: 0 }
+      - { do: copy, diesAfter: 3 }
+      - { do: weeks, count: 5 }
+      - { do: backUp }
+      - { do: copy, diesAfter: 0 }
+      - { do: backUp }
+      - { do: copy, diesAfter: 2 }

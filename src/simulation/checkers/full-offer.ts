@@ -20,18 +20,31 @@ function isOfProduction({ program, args, process }: Run): boolean {
 }
 
 function checkOffer(scene: Scene, { report }: Run, violated: Violated): void {
-  const { key, losses = [], moreLosses = 0 } = report?.held ?? {};
+  const { key, losses = [] } = report?.held ?? {};
   const offered = scene.model.backups().find((backup) => backup.key === key)?.snapshot;
   if (offered === undefined) return;
   const named = losses.flatMap(({ engine }) => engine ?? []);
   if (new Set(named).size < named.length)
     violated('named-twice-in-offer', `the offer to accept ${key} names an engine twice: ${some(named)}`);
-  const unnamed = [...enginesGivenUp(scene, offered)].filter(([id]) => !named.includes(id));
-  if (unnamed.length > moreLosses)
+  const { listed, more } = listedIn(report);
+  const unnamed = [...enginesGivenUp(scene, offered)].filter(([id]) => !listed.has(id));
+  if (unnamed.length > more)
     violated(
       'unnamed-in-offer',
       `the offer to accept ${key} does not name ${some(unnamed.map(([id, path]) => `${path}/ (${id})`))}`,
     );
+}
+
+/** The engines that a report lists, as held or as kept for a time, and how many did not fit. */
+function listedIn({ held, keptLosses }: Run['report'] = {}): {
+  listed: Set<string | undefined>;
+  more: number;
+} {
+  const lists = [held, keptLosses].flatMap((list) => list ?? []);
+  return {
+    listed: new Set(lists.flatMap(({ losses = [] }) => losses.map(({ engine }) => engine))),
+    more: lists.reduce((sum, { moreLosses = 0 }) => sum + moreLosses, 0),
+  };
 }
 
 /** The paths of the lost engines that an earlier backup of the same cluster has, by their IDs. Another cluster is given up as a whole. */
@@ -43,7 +56,7 @@ function enginesGivenUp({ model }: Scene, offered: Snapshot): Map<string, string
     // The manifests of earlier releases may list no engines.
     .filter(({ taken, release }) => taken < offered.taken && release === undefined);
   const found = new Map<string, string>();
-  for (const secret of model.lost) {
+  for (const secret of model.protectedLosses()) {
     const [path = ''] = secret.split('/');
     const id = earlier.find(({ secrets }) => secrets.has(secret))?.engines.get(path);
     if (id !== undefined && id !== offered.engines.get(path)) found.set(id, path);

@@ -96,9 +96,9 @@ function checkEngines(scene: Scene, { report }: Run, violated: Violated): void {
   const own = backups.find(({ key }) => key === report?.backup?.key)?.snapshot.secrets;
   // What only a clone's backup has is no evidence: the clone may have added it.
   const snapshots = backups.map(({ snapshot }) => snapshot).filter(({ isOfProduction }) => isOfProduction);
-  const missed = [...model.lost].filter(
-    (secret) => own?.has(secret) === false && snapshots.some(({ secrets }) => secrets.has(secret)),
-  );
+  const missed = model
+    .alarmingLosses()
+    .filter((secret) => own?.has(secret) === false && snapshots.some(({ secrets }) => secrets.has(secret)));
   if (missed.length === 0 || !couldCompare(scene)) return;
   const kind =
     Object.keys(site.settings.retention).length === 0 ? 'lost-engine-without-retention' : 'lost-engine';

@@ -41,9 +41,9 @@ function checkData({ site, model }: Scene<KubernetesSite>, violated: Violated): 
   const isBackedUp = (secret: string): boolean => backups.some(({ secrets }) => secrets.has(secret));
   if (model.isDataGone && model.live.keys().some(isBackedUp))
     violated('empty-cluster', 'status is healthy, but the cluster is empty, and its data is in the bucket');
-  const missed = [...model.lost].filter(
-    (secret) => isBackedUp(secret) && model.newestBackup()?.snapshot.secrets.has(secret) === false,
-  );
+  const missed = model
+    .alarmingLosses()
+    .filter((secret) => isBackedUp(secret) && model.newestBackup()?.snapshot.secrets.has(secret) === false);
   if (missed.length === 0 || site.settings.release !== undefined) return;
   const isNew =
     model.lastRestore !== undefined &&

@@ -37,7 +37,7 @@ function checkDeletion({ model, site }: Scene, { change, by }: Observed<'object'
   const hasEngines = ![snapshot.release, site.settings.release].some(isFirstRelease);
   const [live, lost] = [
     gone.filter((secret) => model.live.has(secret)),
-    gone.filter((secret) => hasEngines && model.lost.has(secret)),
+    gone.filter((secret) => hasEngines && model.protectedLosses().includes(secret)),
   ];
   const cause =
     by?.launch.owner === 'clone' ? '-by-clone' : site.settings.release === undefined ? '' : '-by-release';

@@ -41,6 +41,7 @@ function ruleThatKeeps(scene: Scene, deleted: Backup, bucket: string): string | 
   const { retention: own, pinned = [] } = scene.site.settings;
   const left = scene.model.backups(bucket);
   if (isLastOfLiveData(scene, deleted, left)) return 'live-data';
+  if (isLastOfLostEngine(scene, deleted, left)) return 'lost-engine';
   if (bucket === COPY_BUCKET) return brokenRule(scene, COPY_RETENTION, deleted, left);
   const { maxCount = 0, maxAgeDays = 0 } = own;
   if (knowsOnlyLimits(scene))
@@ -89,6 +90,17 @@ function brokenAge(
 function isLastOfLiveData({ model }: Scene, deleted: Backup, left: readonly Backup[]): boolean {
   if (model.unnoticedDamage > 0 || model.lastRestore?.isRecordable === false) return false;
   return left.every((other) => isBetter(model, deleted.snapshot, other.snapshot));
+}
+
+/** With `keepLostFor`, each store keeps a lost engine for that long, whatever the other has. */
+function isLastOfLostEngine({ model, site }: Scene, { snapshot }: Backup, left: readonly Backup[]): boolean {
+  const { retention: own, release = snapshot.release } = site.settings;
+  if (own.keepLostForDays === undefined || release !== undefined || model.damaged.size > 0) return false;
+  return model
+    .protectedLosses()
+    .some(
+      (secret) => snapshot.secrets.has(secret) && !left.some((other) => other.snapshot.secrets.has(secret)),
+    );
 }
 
 /** Backups before a restore or an upgrade are no part of the calendar. */

@@ -17,6 +17,8 @@ export interface Snapshot {
   /** The start of the UUID of each secrets engine, as reports name it, by its path without the slash. */
   readonly engines: ReadonlyMap<string, string>;
   readonly clusterId: string;
+  /** The number of all its storage keys. */
+  readonly entries: number;
   /** The seal key that its data needs. */
   readonly sealKey: SealKey;
   /** The commit of the earlier executor that has stored it. Its manifest then names no members. */
@@ -39,7 +41,10 @@ export class Snapshots {
   readonly #digests = new WeakMap<Buffer, string>();
 
   /** Records a snapshot that a server hands out. */
-  add(archive: Buffer, facts: Omit<Snapshot, 'secrets' | 'engines' | 'clusterId' | 'sealKey'>): void {
+  add(
+    archive: Buffer,
+    facts: Omit<Snapshot, 'secrets' | 'engines' | 'clusterId' | 'entries' | 'sealKey'>,
+  ): void {
     const entries = readArchive(archive)?.entries ?? new Map();
     this.#byDigest.set(digestOf(archive), {
       ...facts,
@@ -47,6 +52,7 @@ export class Snapshots {
       engines: new Map(
         mountsIn(entries, 'mounts').map(({ path, uuid }) => [path.slice(0, -1), uuid.slice(0, 8)]),
       ),
+      entries: entries.size,
       clusterId: clusterIdIn(entries),
       sealKey: rootKeyIn(entries),
     });

@@ -4,7 +4,8 @@ import { secretsIn } from '../openbao/kv.ts';
 import type { Observation, Observed, Run } from '../world/observations.ts';
 import { folderOf, type Site } from '../world/site.ts';
 import type { World } from '../world/world.ts';
-import { type Backup, Snapshots } from './backups.ts';
+import { type Backup, type Snapshot, Snapshots } from './backups.ts';
+import { KeptLosses } from './kept-losses.ts';
 
 /** What the users of production believe about their data. Each write creates a secret with a new name, so a set of names is a state. */
 export class Model {
@@ -13,6 +14,9 @@ export class Model {
   readonly live = new Map<string, number>();
   /** The secrets of engines that were disabled by mistake, until a person accepts or repairs that. */
   readonly lost = new Set<string>();
+  readonly keptLosses = new KeptLosses();
+  /** Whether an engine was removed on purpose, which only `keepLostFor` makes ordinary life. */
+  hasRemovedEngine = false;
   /** Single secrets that were deleted by mistake. Retention may delete their last backup. */
   readonly deleted: string[] = [];
   /** Whether production has lost all its data, and no person has restored any or accepted that. */
@@ -78,6 +82,24 @@ export class Model {
   /** Those in all buckets and folders. */
   allBackups(): Backup[] {
     return [...this.#world.buckets.values()].flatMap((bucket) => this.snapshots.backupsIn(bucket));
+  }
+
+  /** The snapshot of the last backup that production has made of itself. */
+  lastOfProduction(): Snapshot | undefined {
+    return this.backups()
+      .map(({ snapshot }) => snapshot)
+      .sort((a, b) => a.taken - b.taken)
+      .findLast(({ isOfProduction }) => isOfProduction);
+  }
+
+  /** The lost secrets whose last copy has to stay. */
+  protectedLosses(): string[] {
+    return [...this.lost].filter((secret) => !this.keptLosses.hasExpired(secret, this.#world.clock.now()));
+  }
+
+  /** The lost secrets that have to raise an alarm. */
+  alarmingLosses(): string[] {
+    return [...this.lost].filter((secret) => !this.keptLosses.covers(secret));
   }
 
   /** A name that no secret has had. */
@@ -152,6 +174,7 @@ export class Model {
   /** Learns from what happens. The checkers see it first. */
   observe(observation: Observation): void {
     const now = this.#world.clock.now();
+    this.keptLosses.noteSetting(this.#site.settings.retention.keepLostForDays);
     if (observation.type === 'snapshot') {
       this.#noteSnapshot(observation);
     } else if (observation.type === 'restore' && this.#site.isProduction(observation.restore.leader)) {
@@ -175,6 +198,9 @@ export class Model {
       isOfProduction,
       isOfEmptySuccessor: this.isDataGone,
     });
+    const snapshot = this.snapshots.in(archive);
+    if (isOfProduction && snapshot)
+      this.keptLosses.noteSnapshot(this.lost, snapshot, this.lastOfProduction());
   }
 
   #noteUnlisted({ report }: Run): void {

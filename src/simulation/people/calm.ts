@@ -112,6 +112,8 @@ function chooseAmong(scene: Scene<KubernetesSite>, status: Status | undefined): 
   const commands =
     status?.attention.map((advice) => advice.commands.filter(isAction)).find(({ length }) => length > 0) ??
     [];
+  const firstData = commands.filter((command) => command.includes('openbao.org/init-from'));
+  if (firstData.length > 0) return chooseFirstData(scene, firstData);
   // Of two kinds of disks, the person keeps those with the live data.
   if (commands[0]?.startsWith('kubectl patch pv'))
     return scene.model.isDataGone ? commands.slice(0, 1) : commands.slice(-1);
@@ -119,6 +121,15 @@ function chooseAmong(scene: Scene<KubernetesSite>, status: Status | undefined): 
   if (restore < 0) return commands;
   if (!scene.model.isDataGone || !opensLostData(scene)) return commands.slice(-1);
   return commands.slice(0, restore + 1).filter((command) => !command.startsWith('kubectl openbao recover'));
+}
+
+/** Of the candidates of `initFrom`, the person takes one. If the right backup is not among them, they name it. */
+function chooseFirstData(scene: Scene<KubernetesSite>, commands: readonly string[]): string[] {
+  const wanted = wantedBackup(scene) ?? 'KEY';
+  const own = commands.find((command) => command.includes(wanted));
+  return own === undefined
+    ? commands.slice(0, 1).map((command) => command.replace(/=\S+\.snap/, '=KEY'))
+    : [own];
 }
 
 /** Whether the keys at hand open a backup from before the loss. */

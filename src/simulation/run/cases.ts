@@ -37,7 +37,13 @@ const casesSchema = z.array(
       seed: z.int(),
       setup: z.strictObject({
         members: z.literal([1, 3]),
-        retention: z.strictObject({ maxCount: limit, maxAgeDays: limit, minAgeDays: limit, monthly: limit }),
+        retention: z.strictObject({
+          maxCount: limit,
+          maxAgeDays: limit,
+          minAgeDays: limit,
+          monthly: limit,
+          keepLostForDays: limit,
+        }),
         hasCopy: z.boolean(),
         isVersioned: z.boolean(),
         isPrepared: z.boolean(),

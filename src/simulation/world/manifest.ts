@@ -30,14 +30,16 @@ export function clusterManifest(cluster: ClusterSettings, backup: BackupSettings
 }
 
 function backupSpec({ bucket, prefix, retention, pinned, hasCopy, release }: BackupSettings): object {
-  const { maxCount, maxAgeDays, minAgeDays, monthly } = retention;
+  const { maxCount, maxAgeDays, minAgeDays, monthly, keepLostForDays } = retention;
   const targetOf = (name: string, secret: string): object => ({
     bucket: name,
     pathPrefix: prefix,
     credentialsSecretRef: { name: secret },
   });
-  const [maxAge, minAge] = [maxAgeDays, minAgeDays].map((days) => days && `${days * 24}h`);
-  const limits = { maxCount, maxAge, minAge, keep: monthly && { monthly }, pinned };
+  const [maxAge, minAge, keepLostFor] = [maxAgeDays, minAgeDays, keepLostForDays].map(
+    (days) => days && `${days * 24}h`,
+  );
+  const limits = { maxCount, maxAge, minAge, keep: monthly && { monthly }, pinned, keepLostFor };
   return {
     schedule: '0 3 * * *',
     target: targetOf(bucket, 's3'),

@@ -4,16 +4,19 @@ import type { AppliedRestore } from '../openbao/openbao.ts';
 import type { Server } from '../openbao/server.ts';
 import type { BucketChange } from '../store/bucket.ts';
 
+/** What a report lists as lost. */
+interface Losses {
+  readonly losses?: readonly { readonly engine?: string }[];
+  readonly moreLosses?: number;
+}
+
 /** The fields of an executor's report that people and checkers read. */
 export interface Report {
   readonly failure?: { readonly code: string };
   readonly backup?: { readonly key: string };
   readonly verified?: { readonly key: string; readonly discarded?: object };
-  readonly held?: {
-    readonly key: string;
-    readonly losses?: readonly { readonly engine?: string }[];
-    readonly moreLosses?: number;
-  };
+  readonly held?: Losses & { readonly key: string };
+  readonly keptLosses?: Losses;
   readonly [field: string]: unknown;
 }
 

@@ -255,11 +255,13 @@ function retentionVariables({
   maxAgeDays,
   minAgeDays,
   monthly,
+  keepLostForDays,
 }: Retention): Record<string, string> {
   return {
     ...(maxCount !== undefined && { BACKUP_RETENTION_MAX_COUNT: String(maxCount) }),
     ...(maxAgeDays !== undefined && { BACKUP_RETENTION_MAX_AGE: `${maxAgeDays * 24}h` }),
     ...(minAgeDays !== undefined && { BACKUP_RETENTION_MIN_AGE: `${minAgeDays * 24}h` }),
     ...(monthly !== undefined && { BACKUP_RETENTION_KEEP_MONTHLY: String(monthly) }),
+    ...(keepLostForDays !== undefined && { BACKUP_KEEP_LOST_FOR: `${keepLostForDays * 24}h` }),
   };
 }

@@ -10,6 +10,8 @@ export interface Retention {
   readonly maxAgeDays?: number;
   readonly minAgeDays?: number;
   readonly monthly?: number;
+  /** Only beside a limit. It also applies to the copy. */
+  readonly keepLostForDays?: number;
 }
 
 /** How production is backed up. */

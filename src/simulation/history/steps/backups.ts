@@ -15,6 +15,8 @@ export const retention: Arbitrary<Retention> = oneOf(
   { maxAgeDays: 2 },
   { maxCount: 2, monthly: 3 },
   { maxCount: 1, minAgeDays: 2 },
+  { maxCount: 1, keepLostForDays: 2 },
+  { maxCount: 3, keepLostForDays: 30 },
 );
 
 /** Time, and the backups that come with it. */
@@ -49,7 +51,10 @@ export const BACKUP_STEPS = [
   step('setRetention', {
     isOrdinary: true,
     parameters: { retention },
-    run({ site }, parameters) {
+    run({ site, model }, parameters) {
+      // Without the setting, an engine that was removed is rightly a break.
+      if (model.hasRemovedEngine && parameters.retention.keepLostForDays === undefined)
+        model.isOrdinary = false;
       site.configure(parameters);
       return `A person sets the retention to ${JSON.stringify(parameters.retention)}.`;
     },

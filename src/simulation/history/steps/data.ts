@@ -8,6 +8,9 @@ const ENGINES = ['secret', 'apps'] as const;
 /** The engines that applications use. */
 export const engine = oneOf(...ENGINES);
 
+/** With this share of the secrets left, more than half remain even if `deleteSecret` takes a third of them. */
+const SMALL_LOSS = 0.8;
+
 /** What applications and people do to secrets. */
 export const DATA_STEPS = [
   step('write', {
@@ -47,10 +50,25 @@ export const DATA_STEPS = [
     run: (scene, { engine: path }) => disable(scene, [path]),
   }),
   step('disableEngines', { weight: 1, run: (scene) => disable(scene, ENGINES) }),
+  step('removeEngine', {
+    isOrdinary: true,
+    isReaction: true,
+    parameters: { engine },
+    run(scene, { engine: path }) {
+      const { site, model } = scene;
+      const before = [...(model.lastOfProduction()?.secrets ?? [])];
+      const left = before.filter((secret) => model.live.has(secret) && !secret.startsWith(`${path}/`));
+      if (site.settings.retention.keepLostForDays === undefined || left.length < SMALL_LOSS * before.length)
+        return undefined;
+      const told = disable(scene, [path], 'on purpose');
+      model.hasRemovedEngine ||= told !== undefined;
+      return told;
+    },
+  }),
 ];
 
 /** Disables those of these engines that have secrets. */
-function disable(scene: Scene, paths: readonly string[]): string | undefined {
+function disable(scene: Scene, paths: readonly string[], why = 'by mistake'): string | undefined {
   const { model } = scene;
   const leader = servingLeader(scene);
   if (leader === undefined) return undefined;
@@ -62,5 +80,5 @@ function disable(scene: Scene, paths: readonly string[]): string | undefined {
     for (const secret of secrets) model.lost.add(secret);
     return `the engine ${path}/ with ${counted(secrets.length, 'secret')}`;
   });
-  return disabled.length === 0 ? undefined : `A person disables ${disabled.join(' and ')} by mistake.`;
+  return disabled.length === 0 ? undefined : `A person disables ${disabled.join(' and ')} ${why}.`;
 }

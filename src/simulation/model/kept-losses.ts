@@ -1,0 +1,49 @@
+import { DAY, HOUR } from '../world/world.ts';
+import type { Snapshot } from './backups.ts';
+
+/** Milliseconds by which a program's deadline may be earlier than the model's: a backup is dated before its snapshot, or by a clock that is behind. */
+const SLACK = 4 * HOUR;
+/** A snapshot with less than this share of the entries before it has lost more than half, however they are counted. */
+const WHOLE_CLUSTER = 0.4;
+/** A secret has its metadata, and one version. */
+const ENTRIES_OF_SECRET = 2;
+
+/** What `keepLostFor` means for the secrets of lost engines. */
+export class KeptLosses {
+  /** The shortest `keepLostFor` so far, in days. What it has covered need not be reported when the setting changes. */
+  #days: number | undefined;
+  /** When the first snapshot without each lost secret was taken, and whether it shows a break of the whole cluster. */
+  readonly #missed = new Map<string, { readonly time: number; readonly isWhole: boolean }>();
+
+  /** Notes the present setting. */
+  noteSetting(days: number | undefined): void {
+    if (days !== undefined) this.#days = Math.min(days, this.#days ?? days);
+  }
+
+  /**
+   * Notes a snapshot of production.
+   * @param previous that of the backup before it
+   */
+  noteSnapshot(
+    lost: ReadonlySet<string>,
+    { taken, entries }: Snapshot,
+    previous: Snapshot | undefined,
+  ): void {
+    for (const secret of this.#missed.keys()) if (!lost.has(secret)) this.#missed.delete(secret);
+    const fresh = [...lost].filter((secret) => !this.#missed.has(secret));
+    const gone = fresh.filter((secret) => previous?.secrets.has(secret)).length * ENTRIES_OF_SECRET;
+    const isWhole = entries < WHOLE_CLUSTER * (entries + gone);
+    for (const secret of fresh) this.#missed.set(secret, { time: taken, isWhole });
+  }
+
+  /** Whether the loss of a secret may go without an alarm. */
+  covers(secret: string): boolean {
+    return this.#days !== undefined && this.#missed.get(secret)?.isWhole !== true;
+  }
+
+  /** Whether retention may delete the last copy of a lost secret by now. */
+  hasExpired(secret: string, now: number): boolean {
+    const { time = Infinity } = this.#missed.get(secret) ?? {};
+    return this.covers(secret) && now + SLACK >= time + (this.#days ?? Infinity) * DAY;
+  }
+}
