@@ -135,10 +135,11 @@ export function retentionSettings(
   retention: RetentionSpec,
   executorImage?: string,
 ): Partial<Record<'maxCount' | 'maxAge' | 'keepLostFor' | 'retention', string | number | undefined>> {
-  if (retentionProblem(retention, '', executorImage) !== undefined) return {};
   // The executor of 0.3.0 refuses a block with a field that it does not know.
   const { keepLostFor, ...known } = retention;
-  const lost = keepLostFor === undefined ? {} : { keepLostFor };
+  const lost = keepLostFor === undefined || retentionProblem({ keepLostFor }) ? {} : { keepLostFor };
+  // Each backup records keepLostFor, also if the limits are withheld.
+  if (retentionProblem(retention, '', executorImage) !== undefined) return lost;
   const { maxCount } = known;
   // The executor of 0.3.0 refuses an ambiguous age.
   const spell = (age: string): string =>

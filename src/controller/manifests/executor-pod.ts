@@ -254,8 +254,6 @@ function environment(input: ExecutorInput): Env[] {
     namespace: names.namespace,
     cluster: names.cluster,
     origin,
-    // Each backup records it, also if the limits are withheld for an age that cannot be meant.
-    ...retentionSettings({ keepLostFor: retention.keepLostFor }),
     ...retentionSettings(retention, backup.executorImage),
     acceptedBackup: accepted,
     takeOver: input.takesOver,

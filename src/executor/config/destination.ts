@@ -21,8 +21,8 @@ const ENDPOINT_VARIABLES = ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'];
 
 /**
  * The settings of a copy's destination. Store, credentials and retention come from the file alone. Only what describes the cluster
- * defaults to the source's: namespace, name, origin, addresses and the accepted backup. So does the wait for listings, which a Job has
- * only as a variable.
+ * defaults to the source's: namespace, name, origin, addresses and the accepted backup. So do `keepLostFor` and the wait for listings, which a
+ * Job may have only as variables.
  * @param env only checked for variables that an SDK would apply to both stores
  * @throws {Failure} `config`
  */
@@ -36,7 +36,7 @@ export async function destinationOf(
   targetOf(source);
   const { settings: own, failure } = await readSettings({ config: file }, {}, undefined, '--to');
   if (failure !== undefined) throw failure;
-  const { origin, address, acceptedBackup, listingWait } = source;
+  const { origin, address, acceptedBackup, listingWait, keepLostFor } = source;
   const defaults = {
     namespace,
     cluster,
@@ -44,6 +44,8 @@ export async function destinationOf(
     address,
     acceptedBackup,
     listingWait,
+    // That of the file may be in its `retention`, which a single setting would override.
+    ...(own.retention?.keepLostFor === undefined && { keepLostFor }),
     partSize: COPY_PART_SIZE,
   };
   const settings = { ...defaults, ...own } as Settings;
