@@ -41,7 +41,7 @@ test.concurrent(
     const { exitCode, report } = await restore(production, 'latest', '--dry-run');
     expect([exitCode, report?.failure?.hint]).toEqual([
       2,
-      expect.stringMatching(`restore ${shortId(held.backup?.key ?? '')}.*\n.*restore ${shortId(key)}`),
+      expect.stringMatching(`restore ${shortId(held.backup?.key ?? '')}[^]*restore ${shortId(key)}`),
     ]);
 
     // The clone now has the tokens of production.

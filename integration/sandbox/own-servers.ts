@@ -10,6 +10,8 @@ const PATH = '/openbao:/usr/bin';
 export interface OwnServerOptions {
   readonly port: number;
   readonly program?: ServerProgram;
+  /** Its `node_id`, which has to differ from those of the servers that it joins. */
+  readonly id?: string;
   /** Its stanza `seal`; a Shamir seal without one. */
   readonly seal?: string;
   /** Threshold and number of its unseal or recovery keys. */
@@ -72,13 +74,13 @@ export class OwnServer implements AsyncDisposable {
 
   /** Starts it again, by default with the same seal. */
   async restart(seal = this.#options.seal ?? ''): Promise<void> {
-    const { port, program = 'bao' } = this.#options;
+    const { port, id = 'one', program = 'bao' } = this.#options;
     await this[Symbol.asyncDispose]();
     const lines = [
       'disable_mlock = true',
       `api_addr = "${this.address}"`,
       `cluster_addr = "http://127.0.0.1:${port + 1}"`,
-      `storage "raft" { path = "/var/tmp/${port}", node_id = "one", performance_multiplier = 1 }`,
+      `storage "raft" { path = "/var/tmp/${port}", node_id = "${id}", performance_multiplier = 1 }`,
       `listener "tcp" { address = "127.0.0.1:${port}", tls_disable = 1 }`,
       seal,
     ];

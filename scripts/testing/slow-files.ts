@@ -33,6 +33,7 @@ export const SLOW_FILES: SlowFiles = {
 
   'integration/release/release.test.ts': 'gate',
   'integration/sandbox/rehearse.test.ts': 1,
+  'integration/executor/alarms.test.ts': 6,
   'integration/executor/machine.test.ts': 2,
   'integration/clone/push.test.ts': 3,
   'integration/sandbox/fit.test.ts': 4,

@@ -1,0 +1,251 @@
+/** On real servers: which changes raise an alarm, what its offer lists, and that the printed commands end it. */
+import { readdir } from 'node:fs/promises';
+import { beforeAll, describe, expect, test } from '@jest/globals';
+import type { ExecutorReport } from '../../src/api/report.ts';
+import { shortId } from '../../src/archive/short-id.ts';
+import { sleep } from '../../src/base/time.ts';
+import { ExecutorContainer } from '../sandbox/executor-container.ts';
+import { OwnServer, type OwnServerOptions } from '../sandbox/own-servers.ts';
+import { Folder } from '../servers/folder.ts';
+import { shared } from '../servers/shared.ts';
+import { until } from '../servers/until.ts';
+
+const folder = shared(() => Folder.start());
+const machine = shared(() => ExecutorContainer.startOn('debian', ['bao'], [folder().address]));
+
+const seal = `seal "static" { current_key_id = "k1", current_key = "${'1'.repeat(64)}" }`;
+const start = (options: OwnServerOptions) => OwnServer.start(machine(), folder().address, options);
+const storeOf = (cluster: string) => [
+  '--provider=file',
+  `--bucket=${folder().address}`,
+  `--cluster=${cluster}`,
+];
+const repeat = (count: number, command: string): string =>
+  `for n in $(seq ${count}); do ${command} >/dev/null; done`;
+const enableKv2 = (path: string): string =>
+  `bao secrets enable -path=${path} kv-v2; until bao read ${path}/config; do sleep 0.2; done`;
+const kv2With = (path: string, secrets: number): string =>
+  `${enableKv2(path)}; ${repeat(secrets, `bao kv put ${path}/s$n v=$n`)}`;
+
+async function reportOf(server: OwnServer, ...args: string[]): Promise<ExecutorReport> {
+  const { output } = await server.execute(...args, '--output=json');
+  return JSON.parse(/^\{$[^]*^\}$/m.exec(output)?.[0] ?? output) as ExecutorReport;
+}
+
+async function backUp(server: OwnServer, cluster: string, ...flags: string[]) {
+  const report = await reportOf(server, 'backup', ...storeOf(cluster), ...flags);
+  expect(report.failure).toBeUndefined();
+  const { key = '' } = report.backup ?? {};
+  return { ...report, key, id: shortId(key) };
+}
+
+/** The arguments of the commands in an output that begin with these words. */
+function printed(output: string, begins: string): string[][] {
+  const lines = output.split('\n').map((line) => line.trim());
+  return lines
+    .filter((line) => line.startsWith(`backup-executor ${begins}`))
+    .map((line) => line.split(' ').slice(1));
+}
+
+const dryRun = (server: OwnServer, cluster: string) =>
+  server.execute('restore', '--dry-run', ...storeOf(cluster));
+
+/** It ends with the machine. */
+let server: OwnServer;
+beforeAll(async () => {
+  server = await start({ port: 8200, seal });
+  await server.shell(repeat(20, 'bao write secret/s$n v=$n'));
+});
+
+describe('between two backups', () => {
+  const otpRole = 'bao write ssh/roles/otp key_type=otp default_user=u cidr_list=127.0.0.0/8';
+  test.each([
+    ['an engine with three secrets is removed', kv2With('three', 3), 'bao secrets disable three', true],
+    [
+      'two of three secrets are deleted',
+      kv2With('two', 3),
+      repeat(2, 'bao kv metadata delete two/s$n'),
+      true,
+    ],
+    ['an engine is emptied', kv2With('emptied', 3), repeat(3, 'bao kv metadata delete emptied/s$n'), true],
+    [
+      'the only secret of a KV 1 engine is deleted',
+      'bao secrets enable -path=only kv; bao write only/s v=1',
+      'bao delete only/s',
+      true,
+    ],
+    [
+      'four of six versions are destroyed',
+      `${enableKv2('old')}; ${repeat(6, 'bao kv put old/s v=$n')}`,
+      'bao kv destroy -versions=1,2,3,4 old/s',
+      true,
+    ],
+    [
+      'a namespace with a secret is deleted',
+      'bao namespace create team; bao secrets enable -namespace=team kv; bao write -namespace=team kv/s v=1',
+      'bao namespace delete team; while bao namespace lookup team; do sleep 0.2; done',
+      true,
+    ],
+    [
+      'an engine that never had a secret is removed',
+      enableKv2('unused'),
+      'bao secrets disable unused',
+      false,
+    ],
+    [
+      'an empty namespace is deleted',
+      'bao namespace create empty',
+      'bao namespace delete empty; while bao namespace lookup empty; do sleep 0.2; done',
+      false,
+    ],
+    [
+      'AppRole secret IDs are used up',
+      `bao auth enable approle; bao write auth/approle/role/app secret_id_num_uses=1; for n in $(seq 70); do bao write -f -field=secret_id auth/approle/role/app/secret-id; echo; done >/var/tmp/ids`,
+      'role=$(bao read -field=role_id auth/approle/role/app/role-id); for id in $(cat /var/tmp/ids); do bao write auth/approle/login role_id=$role secret_id=$id >/dev/null; done',
+      false,
+    ],
+    [
+      'one-time passwords of SSH expire',
+      `bao secrets enable ssh; ${otpRole}; ${repeat(6, 'bao write ssh/creds/otp ip=127.0.0.1')}`,
+      'bao lease revoke -sync -prefix ssh/creds',
+      false,
+    ],
+  ])('%s', async (what, before, change, isLoss) => {
+    const [plain, routine] = [
+      what.replaceAll(' ', '-').toLowerCase(),
+      `keep-${what.replaceAll(' ', '-').toLowerCase()}`,
+    ];
+    const backUpBoth = async () => [
+      await backUp(server, plain),
+      await backUp(server, routine, '--keep-lost-for=30d'),
+    ];
+    await server.shell(before);
+    await backUpBoth();
+    await server.shell(change);
+    const [without, withSetting] = await backUpBoth();
+    expect([without?.held?.losses?.length, (await dryRun(server, plain)).exitCode]).toEqual(
+      isLoss ? [1, 2] : [undefined, 0],
+    );
+    expect([withSetting?.held, (await dryRun(server, routine)).exitCode]).toEqual([undefined, 0]);
+    expect(withSetting?.keptLosses?.losses?.length).toBe(isLoss ? 1 : undefined);
+  });
+});
+
+test('of two losses in a night both are listed, compare names their paths, and after a recovery the printed command ends the break', async () => {
+  await server.shell(`${kv2With('branch', 4)}; bao secrets enable transit; bao write -f transit/keys/orders`);
+  const good = await backUp(server, 'night');
+  await server.shell('bao secrets disable branch; bao secrets disable transit');
+  const { output } = await server.execute('backup', '--quiet', ...storeOf('night'));
+  expect(output.match(/^ {2}- .*/gm)).toEqual([
+    expect.stringMatching(`the KV 2 engine with 4 secrets .*, last in backup ${good.id}`),
+    expect.stringMatching(`the transit engine with 1 key .*, last in backup ${good.id}`),
+  ]);
+  const [compare = []] = printed(output, 'compare');
+  const compared = await server.execute(...compare.map((word) => word.replace('=FILE', `=${server.file}`)));
+  expect(compared.output).toMatch(/- .*branch\/[^]*- .*transit\//);
+
+  const flags = ['--recursive', '--yes', `--seal-file=${server.file}`, ...storeOf('night')];
+  const recovered = await server.execute('recover', 'branch/', ...flags);
+  expect(recovered.output.match(/^warning: .*engine/gm)).toHaveLength(1);
+  expect(recovered).toMatchObject({
+    exitCode: 0,
+    output: expect.stringContaining('- the transit engine with 1 key'),
+  });
+  const [accept = []] = printed(recovered.output, 'backup');
+  expect(await reportOf(server, ...accept)).not.toHaveProperty('held');
+  expect((await dryRun(server, 'night')).exitCode).toBe(0);
+});
+
+test('a refused dry run prints dry runs, and a scripted restore of the lost KV 1 engine ends the break', async () => {
+  await server.shell(`bao secrets enable -path=apps kv; ${repeat(3, 'bao write apps/s$n v=$n')}`);
+  const good = await backUp(server, 'script');
+  await server.shell('bao secrets disable apps');
+  await backUp(server, 'script');
+  const commands = printed((await dryRun(server, 'script')).output, 'restore');
+  for (const command of commands)
+    expect(await server.execute(...command)).toMatchObject({
+      exitCode: 0,
+      output: expect.stringContaining('Dry run'),
+    });
+  expect(commands).toHaveLength(2);
+  expect(await server.shell('bao secrets list')).not.toContain('apps/');
+
+  expect((await server.execute('restore', good.id, ...storeOf('script'))).exitCode).toBe(0);
+  expect((await backUp(server, 'script')).held).toBeUndefined();
+
+  // The order that the manual gives for scripts.
+  await server.shell('bao secrets disable apps');
+  await backUp(server, 'script', '--kind=pre-restore');
+  expect((await server.execute('restore', 'latest', ...storeOf('script'))).exitCode).toBe(0);
+  expect(await server.shell('bao read -field=v apps/s3')).toBe('3');
+  expect((await backUp(server, 'script')).held).toBeUndefined();
+});
+
+test('with keepLostFor the last good backup outlasts the limits for that long, in a copy too', async () => {
+  const copy = `${folder().address}/offsite`;
+  await server.shell(
+    `${kv2With('short', 2)}; mkdir ${copy}; printf 'provider: file\\nbucket: ${copy}\\nmax-count: 1' >${copy}.yaml`,
+  );
+  const night = async (): Promise<string> => {
+    const { key, held } = await backUp(server, 'routine', '--max-count=1', '--keep-lost-for=20s');
+    expect([
+      held,
+      (await server.execute('copy', `--to=${copy}.yaml`, ...storeOf('routine'))).exitCode,
+    ]).toEqual([undefined, 0]);
+    return key.split('/').at(-1) ?? '';
+  };
+  const good = await night();
+  const isKept = (): Promise<boolean[]> =>
+    Promise.all(
+      [folder().address, copy].map(async (path) => (await readdir(`${path}/default/routine`)).includes(good)),
+    );
+  await server.shell('bao secrets disable short');
+  await night();
+  const end = Date.now() + 20_000;
+  await night();
+  expect(await isKept()).toEqual([true, true]);
+  await sleep(end - Date.now());
+  await night();
+  expect(await isKept()).toEqual([false, false]);
+});
+
+test('a clone that has grown is not latest for production, and deletes none of its backups', async () => {
+  const own = [await backUp(server, 'clone'), await backUp(server, 'clone')];
+  await using clone = await start({ port: 8300, id: 'clone-1', seal });
+  expect((await clone.execute('restore', '--test', ...storeOf('clone'))).exitCode).toBe(0);
+  clone.token = server.token;
+  await clone.restart();
+  await using second = await OwnServer.startEmpty(machine(), folder().address, {
+    port: 8310,
+    id: 'clone-2',
+    seal,
+  });
+  await until('the second server has joined', () => second.shell(`bao operator raft join ${clone.address}`));
+  await until('it is a member', () => clone.shell('bao operator raft list-peers | grep clone-2'));
+  for (let run = 0; run < 3; run += 1)
+    expect((await backUp(clone, 'clone', '--max-count=1')).held).toBeUndefined();
+
+  const { verdict, failure } = await reportOf(server, 'restore', '--dry-run', ...storeOf('clone'));
+  expect([failure?.exitCode, verdict?.candidates?.map(({ servers }) => servers)]).toEqual([
+    2,
+    [['clone-1', 'clone-2'], ['one']],
+  ]);
+  expect((await server.execute('prune', '--max-count=1', ...storeOf('clone'))).exitCode).toBe(0);
+  const { output } = await server.execute('list', '--quiet', ...storeOf('clone'));
+  expect(output.trim().split('\n').slice(0, -1)).toEqual(own.map(({ key }) => key));
+});
+
+test('a take-over holds although the key holders unseal only after the restore has given up', async () => {
+  await using lost = await start({ port: 8400, shares: [2, 3] });
+  await lost.shell('bao write secret/db value=kept');
+  await backUp(lost, 'shamir');
+  await using rebuilt = await start({ port: 8410, id: 'two', shares: [2, 3] });
+  const flags = ['--force', '--take-over', '--wait=3s', ...storeOf('shamir')];
+  expect((await rebuilt.execute('restore', ...flags)).exitCode).toBe(42);
+  await rebuilt.restart();
+  await rebuilt.enter('bao operator unseal', lost.keys);
+  rebuilt.token = lost.token;
+  expect(await until('it is active', () => rebuilt.shell('bao read -field=value secret/db'))).toBe('kept');
+  expect((await backUp(rebuilt, 'shamir')).held).toBeUndefined();
+  expect((await dryRun(rebuilt, 'shamir')).exitCode).toBe(0);
+});
