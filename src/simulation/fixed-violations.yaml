@@ -1935,3 +1935,26 @@
       - { do: copy, diesAfter: 0 }
       - { do: backUp }
       - { do: copy, diesAfter: 2 }
+
+- id: green-backup/lost-engine
+  says: The model takes the snapshot of a failed run, and not the next backup, for a break of the whole cluster.
+  history:
+    site: servers
+    seed: 7000032
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1, keepLostForDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: apps, count: 12 }
+      - { do: write, engine: apps, count: 12 }
+      - { do: backUp }
+      - { do: storeFull }
+      - { do: disableEngine, engine: apps }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 12 }

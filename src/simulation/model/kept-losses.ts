@@ -30,9 +30,10 @@ export class KeptLosses {
     previous: Snapshot | undefined,
   ): void {
     for (const secret of this.#missed.keys()) if (!lost.has(secret)) this.#missed.delete(secret);
-    const fresh = [...lost].filter((secret) => !this.#missed.has(secret));
+    // The run of an earlier snapshot without them may have failed.
+    const fresh = [...lost].filter((secret) => !this.#missed.has(secret) || previous?.secrets.has(secret));
     const gone = fresh.filter((secret) => previous?.secrets.has(secret)).length * ENTRIES_OF_SECRET;
-    const isWhole = entries < WHOLE_CLUSTER * (entries + gone);
+    const isWhole = entries < WHOLE_CLUSTER * Math.min(entries + gone, previous?.entries ?? 0);
     for (const secret of fresh) this.#missed.set(secret, { time: taken, isWhole });
   }
 
