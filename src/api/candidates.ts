@@ -34,7 +34,7 @@ export interface ChoiceView {
   /** The complete command that chooses a candidate; undefined if there is none. */
   readonly commandFor: (candidate: Candidate) => string | undefined;
   /** A remark on the servers of a candidate, such as whether they are the reader's. */
-  readonly remarkOn?: (candidate: Candidate) => Words | undefined;
+  readonly remarkOn?: (candidate: Candidate) => string | undefined;
   /** The command that shows all candidates, if some did not fit. */
   readonly listCommand?: string | undefined;
 }
@@ -67,10 +67,7 @@ export function describeChoice({ candidates = [], moreCandidates = 0 }: Choice, 
     const [heading = [], ...facts] = candidateFacts(candidate, view.now);
     const remark = view.remarkOn?.(candidate);
     const lines = facts.map(([label, text]) =>
-      paragraph(
-        `  ${label.padEnd(9)}`,
-        label === 'Servers' && remark ? joinWords([text, remark], ', ') : text,
-      ),
+      paragraph(`  ${label.padEnd(9)}`, label === 'Servers' && remark ? `${text}, ${remark}` : text),
     );
     const command = view.commandFor(candidate);
     return joinWords([heading.join(': '), ...lines, ...(command ? [`  ${printable(command)}`] : [])], '\n');

@@ -1,4 +1,6 @@
 /** All open breaks of a cluster: those that its backups show, and those that only their marks still do. */
+import { posix } from 'node:path';
+import { folderOf } from '../base/paths.ts';
 import { parseObjectKey } from '../archive/keys.ts';
 import { isAccepted } from './acceptance.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
@@ -128,9 +130,11 @@ function withoutBackup(stored: Break): Break {
 function breakIn(
   lastGood: string,
   good: ListedBackup | undefined,
-  { kind, firstBad, keepsAll, engine, isOfLasting }: StoredBreak,
+  { kind, firstBad: named, keepsAll, engine, isOfLasting }: StoredBreak,
   newest: ListedBackup,
 ): Break {
+  // A mark that was copied has the key of the first store, whose prefix may sort anywhere.
+  const firstBad = named && folderOf(lastGood) + posix.basename(named);
   const what = kind === 'EntriesLost' ? 'lacks data of' : 'does not continue';
   return {
     kind,

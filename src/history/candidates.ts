@@ -4,6 +4,7 @@ import { firstNames } from '../base/first-names.ts';
 import { formatTime } from '../base/units.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import { parseObjectKey } from '../archive/keys.ts';
+import { isFromElsewhere } from './addresses.ts';
 import type { ListedBackup } from './backup.ts';
 import { restoredKey, timeOfRestore, type Break, type History, type Restore } from './history.ts';
 import { byFinish } from './latest.ts';
@@ -53,7 +54,12 @@ export function findCandidates(
     { key: latest.key, about: `what latest means${seemsEmpty(latest) ? ', and it has no secrets' : ''}` },
     ...verdict.restores.flatMap((restore) => {
       const key = restoredKey(history.backups, restore);
-      return key === undefined ? [] : { key, about: `restored ${describeRestore(restore)}` };
+      const { servers = restore.addresses } = restore;
+      const where =
+        servers && isFromElsewhere(latest, servers)
+          ? ', which is not where the newest backup was read from'
+          : '';
+      return key === undefined ? [] : { key, about: `restored ${describeRestore(restore)}${where}` };
     }),
     ...beforeLosses(verdict),
     ...rivalsOf(history, verdict).map((rival) => ({ ...rival, isRival: true })),

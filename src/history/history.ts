@@ -76,7 +76,7 @@ export interface Restore {
   /** The addresses that it was sent to. Absent in a record of 0.3.0. */
   readonly servers?: readonly string[] | undefined;
   /** What shows later whether a backup is of those servers, and has the restored data. Absent in a record of 0.3.0. */
-  readonly target?: RestoreTarget | undefined;
+  readonly target?: Recipient | undefined;
   /** For the mark of an earlier release: the servers that received it. */
   readonly addresses?: readonly string[] | undefined;
   /** Whether the record came from another store. */
@@ -86,7 +86,7 @@ export interface Restore {
 }
 
 /** The leader that a restore was sent to. */
-interface RestoreTarget {
+interface Recipient {
   /** The ID that its cluster had before. */
   readonly clusterId?: string | undefined;
   /** Its address as a member of Raft. */

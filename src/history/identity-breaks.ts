@@ -108,16 +108,19 @@ function logWentBack(earlier: ListedBackup, later: ListedBackup): Break | undefi
   const isConcurrent = later.started < earlier.finished && earlier.started < later.finished;
   if (has >= had || isConcurrent || earlier.cluster.id !== later.cluster.id || !isComparable(earlier, later))
     return undefined;
-  const cause =
-    isOtherLog(earlier, later) || sharesNoMember(earlier, later)
-      ? 'They are of other servers, so the index does not show which is right: check that neither is a clone'
-      : 'The servers seem to have gone back to an older disk';
-  return breakOf(
-    'LogWentBack',
-    earlier.key,
-    later.key,
-    `has Raft index ${has}, but the older ${nameOf(earlier.key)} has ${had}. ${cause}`,
-  );
+  const behind = `has Raft index ${has}, but the older ${nameOf(earlier.key)} has ${had}`;
+  if (!isOtherLog(earlier, later) && !sharesNoMember(earlier, later))
+    return breakOf(
+      'LogWentBack',
+      earlier.key,
+      later.key,
+      `${behind}. The servers seem to have gone back to an older disk`,
+    );
+  const message = `${behind}. They are of other servers, so the index does not show which is right: check that neither is a clone`;
+  return {
+    ...breakOf('LogWentBack', earlier.key, later.key, message),
+    lacks: lackedAfter('OtherServers', earlier.key, later.key),
+  };
 }
 
 /** Where the release that made the later backup saw no break, there is none now. */

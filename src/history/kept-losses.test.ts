@@ -89,3 +89,22 @@ test.each([
   const wanted = wantedInCopy(lists, { maxCount: 1, keepLostFor, abandonedAfter: DAY }, new Date(5 * DAY));
   expect(wanted.map(({ key }) => key)).toEqual(days.map(keyOf));
 });
+
+test.each(['a/', 'z/'])(
+  'a mark that a copy has got from the prefix %s dates its loss as it does there',
+  (prefix) => {
+    const refilled = backups.map((each) => ({ ...each, contents: contentsOf(BOTH) }));
+    const engine = { id: 'branch', hasVanished: false };
+    const found = {
+      kind: 'EntriesLost',
+      firstBad: prefix + keyOf(2),
+      keepsAll: false,
+      engine,
+      isOfLasting: true,
+    } as const;
+    const history = { ...EMPTY_PAST, backups: refilled, marks: [{ key: keyOf(1), breaks: [found] }] };
+    expect(judge(history, { now: new Date(6 * DAY) }).breaks).toMatchObject([
+      { kept: { until: new Date(7 * DAY) } },
+    ]);
+  },
+);

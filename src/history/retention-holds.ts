@@ -69,7 +69,7 @@ export function holdOf(
     ),
     ...further,
   ];
-  const more = losses.length > 1 ? `. Accepting gives up ${losses.length - 1} more` : '';
+  const more = losses.length > 1 ? `. It is the first of ${losses.length} losses` : '';
   const reason = kind === 'OtherServers' || kind === 'SharedFolder' ? 'OtherCluster' : kind;
   return { reason, message: message + more, ...(isGone !== true && { lastGood }), key: newest.key, losses };
 }

@@ -27,7 +27,7 @@ test('of two losses on different days, the backup between them is a candidate to
   const later = expect.stringContaining(`written after it, up to ${thursday.id}`);
   expect(candidates.map(({ loses }) => loses)).toEqual([[old, needed], [old, later], [later]]);
   expect(stderr).toMatch(new RegExp(`^${sunday.id}: made [-\\d]+ [:\\d]+ UTC, 5 d ago$`, 'm'));
-  expect(stderr).toContain('prod-1; read from https://prod-1:8200, which is in BAO_ADDR');
+  expect(stderr).toContain('prod-1; read from https://prod-1:8200, which is one of the servers');
 });
 
 test('after a rollback and a test elsewhere, both restored backups are candidates, with the servers that got them', async () => {
@@ -40,7 +40,9 @@ test('after a rollback and a test elsewhere, both restored backups are candidate
   expect(candidates.map(({ about }) => about)).toEqual([
     expect.stringMatching(/^what latest means/),
     expect.stringMatching(/^restored at .* UTC into https:\/\/prod-1:8200$/),
-    expect.stringMatching(/^restored at .* UTC into https:\/\/spare:8200$/),
+    expect.stringMatching(
+      /^restored at .* UTC into https:\/\/spare:8200, which is not where the newest backup was read from$/,
+    ),
   ]);
   expect(candidates[0]?.loses).toEqual([tuesday, monday].map(({ id }) => expect.stringContaining(id)));
 });
@@ -58,7 +60,7 @@ test('beside a clone, the candidates are the newest backup of each side, and say
     [['prod-1'], [`what was written only to the servers of ${ofClone.id}`]],
   ]);
   const { stdout } = await execute(['list', ...folder.flags], { env });
-  expect(stdout).toContain('https://clone:8200, which is not in BAO_ADDR');
+  expect(stdout).toContain('https://clone:8200, which is none of the servers');
 });
 
 test('the command of a candidate repeats all that was typed, and changes only the backup', async () => {

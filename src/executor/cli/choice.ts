@@ -3,7 +3,7 @@ import { describeChoice, type Candidate, type Choice } from '../../api/candidate
 import type { Settings } from '../../api/settings.ts';
 import type { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
-import { flag, joinWords, words, type Words } from '../../base/words.ts';
+import { joinWords, words, type Words } from '../../base/words.ts';
 import { shareAddress } from '../../history/addresses.ts';
 import { LATEST } from '../repository/select.ts';
 import { BEFORE } from './backup-selector.ts';
@@ -37,9 +37,9 @@ export function offerChoice(
   return words`\n${count === 1 ? 'You can name this backup' : `Choose one of these ${count} backups`}:\n\n${blocks}`;
 }
 
-function remarkOn({ address }: Candidate, { address: given, jobName }: Settings): Words | undefined {
+function remarkOn({ address }: Candidate, { address: given, jobName }: Settings): string | undefined {
   if (address === undefined || given === undefined || jobName !== undefined) return undefined;
-  return words`which is ${shareAddress([address], given) ? '' : 'not '}in ${flag('address')}`;
+  return `which is ${shareAddress([address], given) ? 'one' : 'none'} of the servers that you have named`;
 }
 
 /** The user's command with another backup, and nothing else changed: a dry run must stay one. A Job does not know what its user has typed. */

@@ -20,7 +20,13 @@ function wayOut({ reason }: Doubt): string {
 
 /** Why `restore` does not take the latest backup. The candidates follow it. */
 export function refuseLatest(doubts: readonly Doubt[]): Failure {
-  const [first = '', ...others] = messagesBesidesPredecessors({ doubts, predecessors: [] });
+  // A clone that is behind is a doubt both for its servers and for its log.
+  const distinct = doubts.filter(
+    ({ reason, alternative }) =>
+      reason !== 'OtherServers' ||
+      !doubts.some((other) => other.reason === 'LogWentBack' && other.alternative === alternative),
+  );
+  const [first = '', ...others] = messagesBesidesPredecessors({ doubts: distinct, predecessors: [] });
   return new Failure('config', `nothing was restored: ${first}`, {
     hint: [...others.map((message) => `Also, ${message}.`), ...new Set(doubts.map(wayOut))].join('\n'),
   });
