@@ -38,8 +38,8 @@ test.concurrent(
       held: { reason: 'OtherCluster', lastGood: key },
       inventory: { count: 3, deleted: 0 },
     });
-    const { exitCode, report } = await restore(production, 'latest', '--dry-run');
-    expect([exitCode, report?.failure?.hint]).toEqual([
+    const { exitCode, stderr } = await restore(production, 'latest', '--dry-run');
+    expect([exitCode, stderr]).toEqual([
       2,
       expect.stringMatching(`restore ${shortId(held.backup?.key ?? '')}[^]*restore ${shortId(key)}`),
     ]);
@@ -75,3 +75,30 @@ test.concurrent(
     expect((await restore(harness, 'latest', '--dry-run')).exitCode).toBe(0);
   },
 );
+
+test.concurrent('a quiet backup prints its alarm about an earlier cluster in the same folder', async () => {
+  await using earlier = await OpenBaoServer.start();
+  await using rebuilt = await OpenBaoServer.start();
+  const harness = await ExecutorHarness.on(earlier, minio());
+  const { key = '' } = (await backUp(harness)).backup ?? {};
+  expect(await harness.with(rebuilt).run(['backup', '--origin=rebuilt', '--quiet'])).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining(`warning: it may be empty by mistake: ${key} is of an earlier cluster`),
+  });
+});
+
+test.concurrent('the pre-restore backup of a drill with --test opens no break', async () => {
+  await using openbao = await OpenBaoServer.start();
+  await using spare = await OpenBaoServer.start({ sealKey: openbao.sealKey });
+  await withEngine(openbao, 6);
+  const production = await ExecutorHarness.on(openbao, minio());
+  const drill = production.with(spare);
+  await backUp(production);
+  expect((await restore(drill, 'latest', '--test')).exitCode).toBe(0);
+  await spare.request('DELETE', 'sys/mounts/apps');
+  const args = ['restore', 'latest', '--test', '--origin=production'];
+  const { report } = await drill.run(args, { token: await spare.adminToken(), typed: ['restore\n'] });
+  expect(report).toMatchObject({ ok: true, restored: { preRestoreBackup: expect.any(String) } });
+  expect((await backUp(production)).held).toBeUndefined();
+  expect((await restore(production, 'latest', '--dry-run')).exitCode).toBe(0);
+});

@@ -25,14 +25,12 @@ test('after a rollback, latest is not restored until the next backup, and a test
   expect(refusedLogin.exitCode).not.toBe(0);
   expect(await restore('--dry-run')).toMatchObject({ exitCode: 0, report: { verified: { key: bad } } });
 
-  expect((await restore(good)).stdout).toContain(
-    'next: back up, so that latest has this data: backup-executor backup',
-  );
-  const { exitCode, report } = await restore('latest');
-  expect([exitCode, report?.failure?.hint]).toEqual([
+  expect((await restore(good)).stdout).toContain('so that latest has this data:\n    backup-executor backup');
+  const { exitCode, stderr } = await restore('latest');
+  expect([exitCode, stderr]).toEqual([
     2,
     expect.stringMatching(
-      `backup-executor restore ${shortId(bad)}.*\n +backup-executor restore ${shortId(good)}`,
+      `backup-executor restore ${shortId(bad)}[^]*backup-executor restore ${shortId(good)}`,
     ),
   ]);
   expect(await harness.run(['verify'])).toMatchObject({

@@ -69,7 +69,7 @@ test('a restore with another origin keeps its backup from prune, and latest warn
   const [restored = '', , latest] = await snapshots();
   const token = await openbao().adminToken();
   const run = await harness.run(['restore', restored, '--origin=another'], { token });
-  expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('has not taken over') });
+  expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('If this was a test') });
 
   expect(await harness.run(['prune', '--max-count=1'])).toMatchObject({ exitCode: 0 });
   expect(await snapshots()).toEqual([restored, latest]);

@@ -247,6 +247,10 @@ describe('retention', () => {
       key: newest,
       lastGood: good[1],
       message: expect.any(String),
+      losses: [
+        expect.objectContaining({ what: expect.stringMatching(/of all \d+ entries/) }),
+        expect.objectContaining({ engine: expect.any(String) }),
+      ],
     });
     const prune = await harness.run(['prune', '--max-count=2']);
     expect(prune.stdout).toContain(`--accepted-backup=${newest}`);

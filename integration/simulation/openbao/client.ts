@@ -165,10 +165,11 @@ export class Client {
       string,
       Fields
     >;
-    const byPath = engines.map(({ id, entries, ...engine }) => {
+    const byPath = engines.map(({ id, entries, lasting, ...engine }) => {
       const path = Object.keys(table).find((one) => table[one]?.uuid === id);
       // Two entities share an entry by chance, so those of the identity engine count only in the total.
-      return JSON.stringify({ path, ...engine, ...(path !== 'identity/' && { entries }) });
+      const counts = path === 'identity/' ? { hasUserData: lasting > 0 } : { entries, lasting };
+      return JSON.stringify({ path, ...engine, ...counts });
     });
     return {
       status,

@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import { claimsSignedBy } from '../machine/jwt.ts';
 import {
   type Call,
@@ -109,22 +110,29 @@ const UNKNOWN_SIGNER =
 const JWT_LEEWAY = 210_000;
 
 function issue(login: Login, role: Role, name: unknown): Response {
-  const alias = aliasKey(login, login.mount.accessor, name);
-  if (login.storage.get(alias) === undefined) login.storage.put(alias, { name });
+  const { key, alias, bucket } = bucketOf(login, login.mount.accessor, name);
+  if (bucket[alias] === undefined) login.storage.put(key, { ...bucket, [alias]: { name } });
   const policies = [role.token_policies ?? [], role.token_no_default_policy === true ? [] : 'default'].flat();
   const expires = login.now + (millisecondsOf(role.token_ttl) ?? DEFAULT_TTL);
   return loggedIn(login, { path: `auth/${login.mount.path}login`, policies, expires, period: 0 });
 }
 
-/** OpenBao creates an entity at the first login of a user. */
-function aliasKey({ storage }: Call, accessor: unknown, name: unknown): string {
+/** OpenBao creates an entity at the first login of a user, in one of 256 entries. */
+function bucketOf(
+  { storage }: Call,
+  accessor: unknown,
+  name: unknown,
+): { key: string; alias: string; bucket: Fields } {
   const identity = mountsIn(storage.entries, 'mounts').find(({ type }) => type === 'identity');
-  return `${identity ? folderOf('mounts', identity) : ''}packer/buckets/${String(accessor)}-${String(name)}`;
+  const alias = `${String(accessor)}-${String(name)}`;
+  const key = `${identity ? folderOf('mounts', identity) : ''}packer/buckets/${crc32(alias) % 256}`;
+  return { key, alias, bucket: (storage.get(key) ?? {}) as Fields };
 }
 
 /** Handles `identity/lookup/entity`. */
 export function lookUpEntity(call: Call): Response {
-  const entity = call.storage.get(aliasKey(call, call.body.alias_mount_accessor, call.body.alias_name));
+  const { alias, bucket } = bucketOf(call, call.body.alias_mount_accessor, call.body.alias_name);
+  const entity = bucket[alias];
   return entity === undefined ? { status: 204 } : found(entity);
 }
 
