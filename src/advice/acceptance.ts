@@ -1,5 +1,5 @@
 /** The offer to accept a backup. Wherever it is made, it lists all that it gives up. */
-import { backupsWithLostData, type LossList } from '../api/losses.ts';
+import { backupsWithLostData, mayBeRoutine, type LossList } from '../api/losses.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import type { BackupStatus } from '../health/history.ts';
 import { action, type Action } from './actions.ts';
@@ -69,8 +69,8 @@ export function acceptanceOffer(
 }
 
 /** A sentence, with a space after it, on the setting that would have spared this alarm; empty if it would not. */
-export function remarkOnKeepLostFor({ losses = [] }: LossList): string {
-  return losses.some(({ engine, until }) => engine !== undefined && until === undefined)
+export function remarkOnKeepLostFor(list: LossList): string {
+  return mayBeRoutine(list)
     ? 'If secrets engines are removed routinely, spec.backup.retention.keepLostFor keeps their last backup without an alarm. '
     : '';
 }

@@ -36,6 +36,11 @@ export function firstLosses<T extends LossList>(list: T, count: number): T {
   return { ...list, losses: losses.slice(0, count), moreLosses: moreLosses + losses.length - count };
 }
 
+/** Whether `keepLostFor` would have spared an alarm. A break of the whole cluster, which it does not cover, would come first. */
+export function mayBeRoutine({ losses: [first] = [] }: LossList): boolean {
+  return first?.engine !== undefined && first.until === undefined;
+}
+
 /** One loss in words, with the backup that has its data. */
 export function describeLostData({ what, backup, until }: ReportedLoss): string {
   const kept = until === undefined ? '' : `, which is kept until ${formatTime(new Date(until))}`;

@@ -196,7 +196,8 @@ function lossesOf(option: Option, all: readonly Option[], history: History, verd
     ...(more > 0 ? [`data of ${more} more secrets engines, which list shows`] : []),
     ...restores.slice(ownRestore + 1).map((restore) => {
       const name = nameOf(restoredKey(history.backups, restore) ?? 'an unknown backup', latest.key);
-      return `the restore of ${name} ${describeRestore(restore)}, unless that was a test`;
+      const unless = restore.takesOver === true ? '' : ', unless that was a test';
+      return `the restore of ${name} ${describeRestore(restore)}${unless}`;
     }),
     ...ofRivals,
     ...(isRival ? [] : laterWrites(option, all, latest)),

@@ -161,7 +161,23 @@ test(
     await bao().request('POST', 'sys/mounts/branch', { type: 'kv' });
     const { uuid } = ((await bao().request('GET', 'sys/mounts/branch')) as { data: { uuid: string } }).data;
     for (const name of APP) await bao().request('POST', `branch/${name}`, { password: 'kept' });
+    const begun = Date.now();
     await backUp();
+    // The drills before this one have lost most of the data, which keepLostFor does not cover.
+    const held = await space().until(
+      OpenBaoClusters,
+      'bao',
+      'has the hold of that backup',
+      (cluster) => Date.parse(cluster.status?.backup?.lastSuccess?.time ?? '') > begun,
+    );
+    await space().kubectl(
+      'annotate',
+      '--overwrite',
+      'obc',
+      'bao',
+      `openbao.org/accepted-backup=${held.status?.backup?.retentionHeld?.backup ?? ''}`,
+    );
+    await untilCondition(space(), 'bao', { type: 'RetentionHeld', status: 'False' });
     await bao().request('DELETE', 'sys/mounts/branch');
     await backUp();
     const { status } = await space().until(OpenBaoClusters, 'bao', 'has the loss of that engine', (cluster) =>

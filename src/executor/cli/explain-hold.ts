@@ -1,4 +1,4 @@
-import { backupsWithLostData, describeLosses, type LossList } from '../../api/losses.ts';
+import { backupsWithLostData, describeLosses, mayBeRoutine, type LossList } from '../../api/losses.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { shellWord } from '../../base/shell.ts';
 import { field, joinWords, paragraph, toned, words, type Words } from '../../base/words.ts';
@@ -44,11 +44,6 @@ export function explainHold(hold: Hold, settings: Settings, holdsAll = true, fla
 
 /** What an alarm says of `keepLostFor`. */
 const ROUTINE = words`If engines are removed on purpose here, set ${field('spec.backup.retention.keepLostFor')} to 30d, for example: their last backup is then kept for that long, without an alarm.`;
-
-/** Whether `keepLostFor` would have covered the first loss of a hold. */
-export function mayBeRoutine({ losses: [first] = [] }: LossList): boolean {
-  return first?.engine !== undefined && first.until === undefined;
-}
 
 /**
  * The losses that `keepLostFor` covers; nothing if there are none.

@@ -218,7 +218,9 @@ function whatSelects(ctx: ReadContext, code: string): string {
 
 /** Names everything that is missing at once. */
 function withKeyNote({ spec }: ReadContext, verdict: Verdict, keys: SealKeys): Verdict {
-  const isNeeded = keys.state === 'missing' && spec.initFrom?.ifNone === 'Fail';
+  // Without a backup, `ifNone: Initialize` needs no saved seal key.
+  const hasBackup = (verdict.choice?.candidates?.length ?? 0) > 0;
+  const isNeeded = keys.state === 'missing' && (hasBackup || spec.initFrom?.ifNone === 'Fail');
   return verdict.reason === 'SourceUnusable' && isNeeded ? { ...verdict, lacksSealKey: true } : verdict;
 }
 

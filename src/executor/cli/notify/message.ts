@@ -1,12 +1,12 @@
 import { CRON_JOB_VARIABLE, type RunStatus } from '../../../api/notify.ts';
-import { backupsWithLostData, firstLosses, lossesInOneLine } from '../../../api/losses.ts';
+import { backupsWithLostData, firstLosses, lossesInOneLine, mayBeRoutine } from '../../../api/losses.ts';
 import type { ExecutorReport, ReportedHold } from '../../../api/report.ts';
 import { SETTINGS, type Settings } from '../../../api/settings.ts';
 import { sentence } from '../../../base/failure.ts';
 import { formatBytes, parseDuration } from '../../../base/units.ts';
 import type { GivenFlags } from '../../config/settings.ts';
 import { predecessorAlarm } from '../../repository/predecessor.ts';
-import { compareCommand, mayBeRoutine } from '../explain-hold.ts';
+import { compareCommand } from '../explain-hold.ts';
 
 /** A run that has ended. */
 export interface NotifiedRun {
