@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import { aManifest } from '../archive/testing/manifest.ts';
 import type { ListedBackup } from './backup.ts';
 import { findBreaks } from './breaks.ts';
+import { inOrder } from './order.ts';
 import { historyOf } from './testing/past.ts';
 
 const at = (hour: number): Date => new Date(Date.UTC(2027, 0, 4, hour));
@@ -29,4 +30,14 @@ test('the acceptance of a backup from a clock that was ahead does not cover a la
   const clone = backup('clone', 45, 11);
   expect(breaksAt(clone, [ahead], ahead.key)).toEqual(['OtherServers']);
   expect(breaksAt(backup('old', 40, 12), [ahead, clone], ahead.key)).toContain('OtherServers');
+});
+
+test('a backup from a clock that is behind follows the accepted one, also past a backup that was moved here', () => {
+  const [moved, accepted, behind] = [
+    backup('old', 40, 9, 10),
+    backup('old', 45, 11),
+    backup('old', 50, 7, 12),
+  ];
+  const stored = new Map([moved, accepted, behind].map(({ key, stored: time = at(0) }) => [key, time]));
+  expect(inOrder([behind, moved, accepted], stored)).toEqual([moved, accepted, behind]);
 });

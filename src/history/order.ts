@@ -26,16 +26,30 @@ export function inOrder<T extends BackupManifest>(manifests: readonly T[], modif
     );
   };
   const dated = manifests.toSorted((a, b) => a.started.getTime() - b.started.getTime() || byKey(a, b));
-  const history: T[] = [];
+  let history: T[] = [];
+  let lastStored = 0;
   for (const next of dated) {
     // Backups of other clusters do not affect the order.
     const earlier = history.findLastIndex(
       (each) => each.cluster.id === next.cluster.id && !isLater(each, next),
     );
     const later = history.slice(earlier + 1).findIndex((each) => isLater(each, next));
-    history.splice(later < 0 ? history.length : earlier + 1 + later, 0, next);
+    const at = later < 0 ? history.length : earlier + 1 + later;
+    history.splice(at, 0, next);
+    // A backup from before a move of the bucket says nothing of its neighbours, and must not shield one whose clock was behind.
+    if (lastStored > stored(next).getTime() && isFirstHand(next.finished, stored(next)))
+      history = movedAfter(history, at, (each) => isLater(each, next));
+    lastStored = Math.max(lastStored, stored(next).getTime());
   }
   return history;
+}
+
+/** The list with those of the items before a position that match moved right after it. */
+function movedAfter<T>(items: readonly T[], at: number, matches: (item: T) => boolean): T[] {
+  const { stay = [], move = [] } = Object.groupBy(items.slice(0, at), (each) =>
+    matches(each) ? 'move' : 'stay',
+  );
+  return [...stay, ...items.slice(at, at + 1), ...move, ...items.slice(at + 1)];
 }
 
 /** Whether a store's time is that of a backup. After a move of the bucket it is that of the move. */

@@ -1958,3 +1958,26 @@
       - { do: disableEngine, engine: apps }
       - { do: backUp }
       - { do: write, engine: secret, count: 12 }
+
+- id: green-backup/lost-engine-without-retention
+  says: After a move of the bucket, a backup from a clock that is behind counts as older than the accepted one, and hides its loss.
+  history:
+    site: servers
+    seed: 8100020
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
+    steps:
+      - { do: write, engine: apps, count: 1 }
+      - { do: cloneBacksUp }
+      - { do: moveBucket }
+      - { do: backUp }
+      - { do: disableEngines }
+      - { do: write, engine: apps, count: 3 }
+      - { do: accept }
+      - { do: wait, minutes: 75 }
+      - { do: cloneBacksUp }
+      - { do: moveBucket }
+      - { do: damageSnapshot, row: 0 }
+      - { do: timersTogether, latencies: [1, 33, 17, 3] }
+      - { do: accept }
+      - { do: disableEngines }
+      - { do: backUpWithWrongClock, hours: -3 }
