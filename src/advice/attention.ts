@@ -153,6 +153,7 @@ function adviceIfLasting(type: string, subject: Subject): Advice[] {
 /** Of two kinds of data, only a person knows which is right. */
 function adviceOnStall(stall: Condition | undefined, subject: Subject): Advice[] {
   if (stall?.reason === 'BackupAhead') return adviceOnBackupAhead(stall.message, subject);
+  if (isForCertificate(stall, subject)) return [];
   const advice = adviceOnCondition(stall, subject);
   const stopped = subject.status.oldVolumes?.map(({ member }) => member) ?? [];
   const serving = subject.members.map(({ pod }) => pod).filter((pod) => !stopped.includes(pod));
@@ -161,6 +162,13 @@ function adviceOnStall(stall: Condition | undefined, subject: Subject): Advice[]
     says: `${says}. The first command continues with the data of the stopped members, the second with the data that is served now. Both keep all disks.`,
     actions: [action('replaceVolumes', { pods: serving }), ...actions],
   }));
+}
+
+/** Whether a refused certificate is the cause of a stall. Its own condition says the same, and also what members do meanwhile. */
+function isForCertificate(stall: Condition | undefined, subject: Subject): boolean {
+  if (stall?.reason !== 'NeedsAttention') return false;
+  const [cause = stall.message] = stall.message.split(' (config)');
+  return conditionOf(subject, 'CertificatesValid', 'False')?.message.includes(cause) === true;
 }
 
 /** Milliseconds after which a rotation or the expansion of a volume needs attention. Each takes a few minutes. */

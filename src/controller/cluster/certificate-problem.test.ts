@@ -1,4 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
+import { attentionFor } from '../../advice/attention.ts';
+import { adviceSubject } from '../../advice/subject.ts';
 import { CronJob, Job, Secret, StatefulSet } from '../../kube/kinds.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
@@ -112,6 +114,19 @@ describe("a certificate of the user's", () => {
       reason,
       message: expect.stringContaining(says),
     });
+  });
+
+  test('that is refused needs attention once, with what members do meanwhile', async () => {
+    const kube = await new RunningCluster().start({ tls: {} });
+    await give(kube, OUTSIDE);
+    kube.change(MINE);
+    await kube.run(3);
+    const now = kube.operator.now();
+    const subject = adviceSubject({ cluster: kube.cluster, pods: [], restores: [], unseen: [], now });
+    expect(isStopped(kube)).toBe(true);
+    expect(attentionFor(subject).filter(({ says }) => says.includes('lacks the names'))).toMatchObject([
+      { says: expect.stringContaining('Members and backups keep Secret bao-tls') },
+    ]);
   });
 
   test.each([
