@@ -1,5 +1,7 @@
+import type { ClusterSpec } from '../api/cluster/spec.ts';
 import type { Pod, StatefulSet } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
+import { AUDIT_VOLUME } from './audit-volume.ts';
 
 /** Annotation of a StatefulSet of members. If there are two, the one with the higher number is active. */
 export const TURN = 'openbao.org/turn';
@@ -99,5 +101,17 @@ export const PATHS = {
   tls: '/openbao/tls',
   unseal: '/openbao/unseal',
 } as const;
+
+/** The operator's volumes that a member can write to. The rest of its file system is read-only. */
+export function writableMounts(
+  spec: Pick<ClusterSpec, 'auditStorage'>,
+): { name: string; mountPath: string }[] {
+  return [
+    { name: 'data', mountPath: PATHS.data },
+    { name: 'tmp', mountPath: '/tmp' },
+    ...(spec.auditStorage === undefined ? [] : [{ name: AUDIT_VOLUME, mountPath: PATHS.audit }]),
+  ];
+}
+
 /** File name of the static key in its Secret and its volume. */
 export const UNSEAL_KEY_FILE = 'key';

@@ -22,6 +22,7 @@ import {
   SERVER,
   TURN,
   USER,
+  writableMounts,
   type ProxyState,
 } from '../../model/server-pod.ts';
 import { CONFIGURATION_FILE } from './configuration.ts';
@@ -180,10 +181,6 @@ export function registryVariables(spec: ClusterSpec, image: string): NonNullable
   return registryVolumes(spec, image).map(() => ({ name: 'DOCKER_CONFIG', value: PATHS.registry }));
 }
 
-function auditMounts({ auditStorage }: ClusterSpec): NonNullable<Container['volumeMounts']> {
-  return auditStorage === undefined ? [] : [{ name: AUDIT_VOLUME, mountPath: PATHS.audit }];
-}
-
 function podSpec({
   names,
   spec,
@@ -217,7 +214,9 @@ function podSpec({
       ...registryVolumes(spec, image),
       // OpenBao spools a snapshot there before it restores it.
       { name: 'tmp', emptyDir: {} },
-      ...(auditClaim === undefined ? auditMounts(spec).map(({ name }) => ({ name, emptyDir: {} })) : []),
+      ...(spec.auditStorage !== undefined && auditClaim === undefined
+        ? [{ name: AUDIT_VOLUME, emptyDir: {} }]
+        : []),
       ...((spec.volumes ?? []) as NonNullable<PodSpec['volumes']>),
     ],
     affinity,
@@ -310,9 +309,7 @@ function server(
         mountPath: PATHS.registry,
         readOnly: true,
       })),
-      { name: 'data', mountPath: PATHS.data },
-      { name: 'tmp', mountPath: '/tmp' },
-      ...auditMounts(spec),
+      ...writableMounts(spec),
       ...(spec.volumeMounts ?? []),
     ],
   };

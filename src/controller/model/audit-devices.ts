@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { digestOf } from '../../base/digest.ts';
 import { isRecord } from '../../base/json.ts';
-import { PATHS } from '../../model/server-pod.ts';
+import { writableMounts } from '../../model/server-pod.ts';
 
 /** An audit device of `spec.configuration`. */
 export interface AuditDevice {
@@ -58,10 +58,9 @@ function fileIn({ file_path: given, path }: Readonly<Record<string, string>>): s
   return file === undefined || /^(stdout$|discard$|\/dev\/|\/proc\/)/i.test(file) ? undefined : file;
 }
 
-/** Whether members can write to a file. The rest of their file system is read-only. */
-export function isWritable({ auditStorage, volumeMounts = [] }: ClusterSpec, file: string): boolean {
-  const own = [PATHS.data, '/tmp', ...(auditStorage === undefined ? [] : [PATHS.audit])];
-  const mounts: readonly Fields[] = [...own.map((mountPath) => ({ mountPath })), ...volumeMounts];
+/** Whether members can write to a file. */
+export function isWritable(spec: ClusterSpec, file: string): boolean {
+  const mounts: readonly Fields[] = [...writableMounts(spec), ...(spec.volumeMounts ?? [])];
   const [innermost] = mounts
     .map(({ mountPath, readOnly }) => ({ folder: posix.join('/', String(mountPath), '/'), readOnly }))
     .filter(({ folder }) => posix.join('/', file, '/').startsWith(folder))
