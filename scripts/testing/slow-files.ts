@@ -81,6 +81,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/monitoring/alerts.test.ts': 2,
 
   'integration/e2e/operator/restore.test.ts': 1,
+  'integration/e2e/drills/bucket-down.test.ts': 3,
   'integration/e2e/drills/kept-disks.test.ts': 2,
   'integration/e2e/drills/retired-disks.test.ts': 1,
   'integration/e2e/operator/kills.test.ts': 3,

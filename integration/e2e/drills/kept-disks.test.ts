@@ -1,5 +1,4 @@
 import { expect, test } from '@jest/globals';
-import { PersistentVolumeClaim } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { saveSealKey, writeManifests } from '../harness/git.ts';
@@ -7,6 +6,7 @@ import { untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
+import { loseNamespace, setReclaimPolicy } from './disks.ts';
 import { drill } from './drill.ts';
 
 const space = shared(() => TestNamespace.create('kept-disks'));
@@ -21,25 +21,6 @@ const READ = 'bao read -field=value secret/precious';
 const manifest = (more: object = {}) =>
   writeManifests(terminal(), { replicas: 3, resources: CPU_SHARE, backup, ...more } as never, s3());
 
-/** Deletes the namespace and makes it again. The disks of these members stay, and their names are returned. */
-async function loseNamespace(...kept: readonly number[]): Promise<string> {
-  const claims = await Promise.all(
-    kept.map((member) =>
-      space().client.get(PersistentVolumeClaim, { namespace: space().name, name: `data-bao-${member}` }),
-    ),
-  );
-  const volumes = claims.map((claim) => claim?.spec?.volumeName ?? '');
-  await space().kubectl(
-    'patch',
-    'pv',
-    ...volumes,
-    '--patch={"spec":{"persistentVolumeReclaimPolicy":"Retain"}}',
-  );
-  // An exact name deletes the namespace first.
-  (await TestNamespace.create(space().name, { exactName: true })).client.close();
-  return volumes.join(' ');
-}
-
 test('DRILL-16: three kept disks start again after the loss of the namespace, with the write after the last backup', async () => {
   backup = { target: (await s3().backupFrom(space())).target };
   await manifest();
@@ -51,11 +32,11 @@ test('DRILL-16: three kept disks start again after the loss of the namespace, wi
   expect(await terminal().type('kubectl openbao backup --wait')).toEqual(succeeds());
   expect(await asAdmin('bao write secret/precious value=last-write')).toEqual(succeeds());
   await saveSealKey(space(), terminal());
-  const volumes = await loseNamespace(0, 1, 2);
+  const volumes = await loseNamespace(space(), [0, 1, 2]);
 
   await manifest({ initFrom: {} });
   await drill(terminal(), 'The namespace is lost, and its disks are kept', {
-    env: { volumes },
+    env: { volumes: volumes.join(' ') },
     verify: async () => {
       await untilReady();
       expect(await asAdmin(READ)).toEqual(succeeds('last-write'));
@@ -65,8 +46,8 @@ test('DRILL-16: three kept disks start again after the loss of the namespace, wi
 }, 900_000);
 
 test('INIT-7: without the first disk, the others do not serve beside restored data, and the printed command continues with them', async () => {
-  const volumes = await loseNamespace(1, 2);
-  const start = `kubectl patch pv ${volumes} --type=json --patch='[{"op":"remove","path":"/spec/claimRef/uid"}]'
+  const volumes = await loseNamespace(space(), [1, 2]);
+  const start = `kubectl patch pv ${volumes.join(' ')} --type=json --patch='[{"op":"remove","path":"/spec/claimRef/uid"}]'
     kubectl apply --filename=manifests/
     kubectl openbao seal-key load bao-seal-key.yaml`;
   expect(await terminal().type(start)).toEqual(succeeds());
@@ -84,9 +65,9 @@ test('INIT-7: without the first disk, the others do not serve beside restored da
 }, 900_000);
 
 test('kept disks that came back before their key ask for it, and start with it', async () => {
-  const volumes = await loseNamespace(0, 1, 2);
+  const volumes = await loseNamespace(space(), [0, 1, 2]);
   await manifest();
-  const start = `kubectl patch pv ${volumes} --type=json --patch='[{"op":"remove","path":"/spec/claimRef/uid"}]'
+  const start = `kubectl patch pv ${volumes.join(' ')} --type=json --patch='[{"op":"remove","path":"/spec/claimRef/uid"}]'
     kubectl apply --filename=manifests/`;
   expect(await terminal().type(start)).toEqual(succeeds());
   await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'NeedsAttention' });
@@ -96,10 +77,5 @@ test('kept disks that came back before their key ask for it, and start with it',
   expect(await terminal().type('kubectl openbao seal-key load bao-seal-key.yaml')).toEqual(succeeds());
   await untilReady();
   expect(await asAdmin(READ)).toEqual(succeeds('last-write'));
-  await space().kubectl(
-    'patch',
-    'pv',
-    ...volumes.split(' '),
-    '--patch={"spec":{"persistentVolumeReclaimPolicy":"Delete"}}',
-  );
+  await setReclaimPolicy(space(), 'Delete', volumes);
 }, 900_000);

@@ -10,6 +10,7 @@ import { untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
+import { loseNamespace, setReclaimPolicy } from './disks.ts';
 import { runSection } from './drill.ts';
 
 const space = shared(() => TestNamespace.create('retired-disks'));
@@ -29,27 +30,18 @@ function manifest(more: object = {}): Promise<string> {
   return writeManifests(terminal(), spec as never, s3());
 }
 
-const setPolicy = (policy: string, ...volumes: readonly string[]) =>
-  space().kubectl(
-    'patch',
-    'pv',
-    ...volumes,
-    `--patch={"spec":{"persistentVolumeReclaimPolicy":"${policy}"}}`,
-  );
-
 const claims = () => space().client.list(PersistentVolumeClaim, { namespace: space().name });
 
 /** Retains the disk of the only member, and returns its name. */
 async function retainDisk(): Promise<string> {
   const volume = (await claims())[0]?.spec?.volumeName ?? '';
-  await setPolicy('Retain', volume);
+  await setReclaimPolicy(space(), 'Retain', [volume]);
   return volume;
 }
 
 /** Loses the namespace, and follows the manual with these disks. Returns when that began. */
 async function comeBackWith(...volumes: readonly string[]): Promise<number> {
-  // An exact name deletes the namespace first.
-  (await TestNamespace.create(space().name, { exactName: true })).client.close();
+  await loseNamespace(space());
   const started = performance.now();
   await runSection(terminal(), 'The namespace is lost, and its disks are kept', {
     env: { volumes: volumes.join(' ') },
@@ -57,12 +49,17 @@ async function comeBackWith(...volumes: readonly string[]): Promise<number> {
   return started;
 }
 
-/** What `status` prints. It is kept in the test results, with the seconds since `started`. */
+/** Keeps what a command has printed in the test results. */
+async function record(heading: string, output: string): Promise<void> {
+  await mkdir('test-results', { recursive: true });
+  await appendFile('test-results/retired-disks.txt', `# ${heading}\n${output}\n`);
+}
+
+/** What `status` prints. It is recorded with the seconds since `started`. */
 async function status(scene: string, started: number): Promise<string> {
   const seconds = Math.ceil((performance.now() - started) / 1_000);
   const { output } = await terminal().type('kubectl openbao status');
-  await mkdir('test-results', { recursive: true });
-  await appendFile('test-results/retired-disks.txt', `# ${scene}, after ${seconds} s\n${output}\n`);
+  await record(`${scene}, after ${seconds} s`, output);
   return output;
 }
 
@@ -109,7 +106,7 @@ test('INIT-9: the retired disk is left alone if it is freed too', async () => {
   await expectGreenDisk('Both disks are freed', await comeBackWith(disks.retired, disks.green));
 }, 900_000);
 
-test('INIT-8: without initFrom the retired disk does not serve, and the printed command leads to the newer data', async () => {
+test('INIT-8, RESCUE-1: without initFrom the retired disk does not serve and is not rescued, and the printed command leads to the newer data', async () => {
   await manifest();
   // The retired disk is still free.
   const started = await comeBackWith(disks.green);
@@ -121,10 +118,17 @@ test('INIT-8: without initFrom the retired disk does not serve, and the printed 
   expect(text).not.toMatch(/restore no backup|no verified backup yet/);
   expect((await claims()).map(({ spec }) => spec?.volumeName)).toEqual([disks.retired]);
 
+  const refused = await terminal().type('kubectl openbao rescue --yes');
+  await record('rescue of the retired disk', refused.output);
+  expect(refused.code).toBe(2);
+  const refusal = refused.output.replace(/\s+/g, ' ');
+  expect(refusal).toMatch(/the survivors are behind: .* the backup \w+, made .* by bao-green-0, has index/);
+  expect(refusal).toContain(`${disks.green} of bao-green-0`);
+
   await manifest({ initFrom: {} });
   const [command = ''] = output.match(/^ +kubectl patch pv (.*\\\n)*.*$/m) ?? [];
   const again = performance.now();
   expect(await terminal().type(command.replace('MANIFEST', 'manifests/'))).toEqual(succeeds());
   await expectGreenDisk('The printed command was run', again);
-  await setPolicy('Delete', disks.retired, disks.green);
+  await setReclaimPolicy(space(), 'Delete', [disks.retired, disks.green]);
 }, 900_000);

@@ -71,7 +71,7 @@ export class StoreInCluster implements StoreServer {
 
   async newBucket(name?: string): Promise<string> {
     const bucket = await this.#local.newBucket(name);
-    if (this.#provider === 's3') await this.#space.apply(bucketService(this.#space.name, bucket));
+    if (this.#provider === 's3') await this.connect(bucket);
     return bucket;
   }
 
@@ -125,6 +125,11 @@ export class StoreInCluster implements StoreServer {
   /** Takes the host name of an S3 bucket away, as if its provider were gone. */
   async cutOff(bucket: string): Promise<void> {
     await this.#space.kubectl('delete', 'service', bucket);
+  }
+
+  /** Gives an S3 bucket its host name, also after {@link cutOff}. */
+  async connect(bucket: string): Promise<void> {
+    await this.#space.apply(bucketService(this.#space.name, bucket));
   }
 
   /** Stores a backup again as a script would: under any key, gzipped once more, and without a manifest. */
