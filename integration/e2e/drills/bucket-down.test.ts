@@ -2,12 +2,12 @@ import { expect, test } from '@jest/globals';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { CPU_SHARE } from '../harness/cpu-share.ts';
-import { saveSealKey, writeManifests } from '../harness/git.ts';
+import { writeManifests } from '../harness/git.ts';
 import { untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
-import { loseNamespace, setReclaimPolicy } from './disks.ts';
+import { loseNamespace, setReclaimPolicy, startWithLastWrite } from './disks.ts';
 import { runSection } from './drill.ts';
 
 const space = shared(() => TestNamespace.create('bucket-down'));
@@ -40,14 +40,7 @@ test('INIT-10: kept disks with a quorum serve while the bucket is down, and are 
   bucket = target.bucket;
   const spec = { replicas: 3, resources: CPU_SHARE, backup: { target } };
   await writeManifests(terminal(), spec as never, s3());
-  expect(await terminal().type('kubectl apply --filename=manifests/')).toEqual(succeeds());
-  await untilReady();
-  expect(
-    await asAdmin('bao secrets enable -path=secret kv; bao write secret/precious value=backed-up'),
-  ).toEqual(succeeds());
-  expect(await terminal().type('kubectl openbao backup --wait')).toEqual(succeeds());
-  expect(await asAdmin('bao write secret/precious value=last-write')).toEqual(succeeds());
-  await saveSealKey(space(), terminal());
+  await startWithLastWrite(space(), terminal());
   await writeManifests(terminal(), { ...spec, initFrom: {} } as never, s3());
 
   const volumes = await comeBackWith(0, 1, 2);

@@ -1,12 +1,12 @@
 import { expect, test } from '@jest/globals';
 import { shared } from '../../servers/shared.ts';
 import { CPU_SHARE } from '../harness/cpu-share.ts';
-import { saveSealKey, writeManifests } from '../harness/git.ts';
+import { writeManifests } from '../harness/git.ts';
 import { untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
-import { loseNamespace, setReclaimPolicy } from './disks.ts';
+import { loseNamespace, setReclaimPolicy, startWithLastWrite } from './disks.ts';
 import { drill } from './drill.ts';
 
 const space = shared(() => TestNamespace.create('kept-disks'));
@@ -24,14 +24,7 @@ const manifest = (more: object = {}) =>
 test('DRILL-16: three kept disks start again after the loss of the namespace, with the write after the last backup', async () => {
   backup = { target: (await s3().backupFrom(space())).target };
   await manifest();
-  expect(await terminal().type('kubectl apply --filename=manifests/')).toEqual(succeeds());
-  await untilReady();
-  expect(
-    await asAdmin('bao secrets enable -path=secret kv; bao write secret/precious value=backed-up'),
-  ).toEqual(succeeds());
-  expect(await terminal().type('kubectl openbao backup --wait')).toEqual(succeeds());
-  expect(await asAdmin('bao write secret/precious value=last-write')).toEqual(succeeds());
-  await saveSealKey(space(), terminal());
+  await startWithLastWrite(space(), terminal());
   const volumes = await loseNamespace(space(), [0, 1, 2]);
 
   await manifest({ initFrom: {} });
