@@ -60,7 +60,7 @@ export function alerts(group?: string): Alert[] {
   const { groups } = parse(readFileSync('chart/files/alerts.yaml', 'utf8')) as {
     readonly groups: readonly { readonly name: string; readonly rules: readonly Alert[] }[];
   };
-  return groups.flatMap(({ name, rules }) => (name === (group ?? name) ? rules : []));
+  return groups.filter(({ name }) => group === undefined || name === group).flatMap(({ rules }) => rules);
 }
 
 /** The reference of metrics and alerts. */

@@ -1,3 +1,4 @@
+import type { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { Site } from '../world/site.ts';
 import type { World } from '../world/world.ts';
 import type { Model } from './model.ts';
@@ -44,3 +45,6 @@ export const SITUATIONS = [
 
 /** See {@link SITUATIONS}. */
 export type Situation = (typeof SITUATIONS)[number];
+
+/** A scene whose cluster the operator runs. */
+export type InKubernetes = Scene<KubernetesSite>;

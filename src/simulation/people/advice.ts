@@ -2,16 +2,14 @@ import { CronJob, Job, PersistentVolumeClaim, Pod, Secret } from '../../kube/kin
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { PersistentVolume } from '../kubernetes/objects.ts';
 import { bestOf } from '../model/better-backup.ts';
-import type { Scene } from '../model/scene.ts';
+import type { InKubernetes } from '../model/scene.ts';
 import type { Server } from '../openbao/server.ts';
-import { type KubernetesSite, PRODUCTION } from '../world/kubernetes-site.ts';
+import { PRODUCTION } from '../world/kubernetes-site.ts';
 import { CLUSTER, NAMESPACE } from '../world/site.ts';
 import { createAgain } from './deletions.ts';
 import { createAgainOnOtherDisks } from './disks.ts';
 import { restoreByPlugin } from './restores.ts';
 import { noteRecovered } from './secrets.ts';
-
-type InKubernetes = Scene<KubernetesSite>;
 
 /** Runs a command, given its words after the pattern that it begins with. */
 type Action = (scene: InKubernetes, words: readonly string[]) => Promise<unknown> | undefined;

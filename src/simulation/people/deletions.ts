@@ -3,12 +3,10 @@ import type { KubeObject } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import { isTerminating } from '../kubernetes/objects.ts';
-import type { Scene } from '../model/scene.ts';
-import { type KubernetesSite, PRODUCTION } from '../world/kubernetes-site.ts';
+import type { InKubernetes } from '../model/scene.ts';
+import { PRODUCTION } from '../world/kubernetes-site.ts';
 import { NAMESPACE } from '../world/site.ts';
 import { MINUTE } from '../world/world.ts';
-
-type InKubernetes = Scene<KubernetesSite>;
 
 /** The names of all claims in production's namespace. */
 export const claimsOf = ({ site }: InKubernetes): string[] =>

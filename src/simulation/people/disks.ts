@@ -1,10 +1,8 @@
 import type { Stored } from '../../kube/object.ts';
 import { isReleased, PersistentVolume } from '../kubernetes/objects.ts';
-import type { Scene } from '../model/scene.ts';
-import type { KubernetesSite } from '../world/kubernetes-site.ts';
+import type { InKubernetes } from '../model/scene.ts';
 import { claimsOf, createAgain } from './deletions.ts';
 
-type InKubernetes = Scene<KubernetesSite>;
 type Volumes = readonly Stored<PersistentVolume>[];
 
 /** All PersistentVolumes, the oldest first. */

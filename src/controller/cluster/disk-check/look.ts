@@ -10,9 +10,10 @@ import { locationOf, sourceOf } from '../init/state.ts';
 import { endSidecars, replaceJob } from '../write-jobs.ts';
 import type { ComparedBackup } from './compare.ts';
 
-/** Milliseconds after which a failed search is repeated. After a day it is repeated only when its Job has expired. */
+/** Milliseconds after which a failed search is repeated. */
 const RETRY = 5 * 60_000;
-const DAY = 24 * 3_600_000;
+/** Milliseconds for which that goes on. Later, a search is repeated only when its Job has expired. */
+const RETRY_FOR = 24 * 3_600_000;
 
 /** Failures of a search that has read the bucket: its latest backup is deleted or damaged. */
 const ABOUT_BACKUPS: ReadonlySet<string> = new Set(['object-missing', 'snapshot-unproven', 'not-a-backup']);
@@ -72,7 +73,7 @@ function isDue(
   if (run?.outcome === undefined) return run === undefined;
   const [now, ended] = [operator.now().getTime(), run.outcome.ended.getTime()];
   if (result === 'Pending') return ended < Date.parse(since) && hasBackedUpSince(cluster, ended);
-  return !run.outcome.succeeded && now - ended > RETRY && now - Date.parse(since) < DAY;
+  return !run.outcome.succeeded && now - ended > RETRY && now - Date.parse(since) < RETRY_FOR;
 }
 
 function hasBackedUpSince({ status }: ClusterContext['cluster'], time: number): boolean {

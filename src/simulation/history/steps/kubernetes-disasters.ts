@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { Namespace, Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import type { PersistentVolume } from '../../kubernetes/objects.ts';
-import type { Scene } from '../../model/scene.ts';
+import type { InKubernetes } from '../../model/scene.ts';
 import { claimsOf, createAgain, deleteClaims, untilGone } from '../../people/deletions.ts';
 import { free, leaveFolders, setReclaimPolicy, volumesOf } from '../../people/disks.ts';
 import type { KubernetesSite } from '../../world/kubernetes-site.ts';
@@ -10,7 +10,6 @@ import { CLUSTER, NAMESPACE } from '../../world/site.ts';
 import { oneOf, stepsFor } from '../step.ts';
 
 const step = stepsFor<KubernetesSite>();
-type InKubernetes = Scene<KubernetesSite>;
 
 async function loadKey({ site }: InKubernetes): Promise<void> {
   await site.plugin(['seal-key', 'load', site.keys.fileAtHand ?? '', `--for=${CLUSTER}`]);
