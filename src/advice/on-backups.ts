@@ -146,7 +146,7 @@ export function hintOnEarlierHolds({ names: { cluster }, status }: Subject): Adv
     if (retentionHeld === undefined) return [];
     const { message, backup, lastGood = 'a backup before the loss' } = retentionHeld;
     const says =
-      `Retention was held in the earlier target ${target}, and nobody has accepted that: ${message}. Keep that place and its seal keys. ` +
+      `Retention was held in the earlier target ${target}, and its backup has not been accepted: ${message}. Keep that place and its seal keys. ` +
       `To recover data from ${lastGood}, set spec.backup.target back. Run the command only if the present data is right.`;
     // The commands that compare backups would look in the present target.
     const { givenUp } = acceptanceOffer({ retentionHeld, copies }, { cluster, backup });

@@ -118,7 +118,7 @@ function exceededLimit(
   { maxCount = 0, maxAge = 0 }: Limits,
   now: Date,
 ): string | undefined {
-  // Whoever sets only an age expects every backup to reach it.
+  // A user who sets only an age expects every backup to reach it.
   const isCounted = maxCount > 0 || maxAge === 0;
   const limit = kind.startsWith('pre-') && isCounted ? KEPT_BEFORE_CHANGES : maxCount || Infinity;
   if (count >= limit && !mayBeOnlyCopy) return `${count} backups are newer, and the limit is ${limit}`;

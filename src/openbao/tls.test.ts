@@ -18,7 +18,7 @@ test.each([
   expect(checkName(name, { subjectaltname, subject: {} } as PeerCertificate) === undefined).toBe(matches);
 });
 
-test('only a user on a machine is told of the flag for another name: members of the operator have no such setting', () => {
+test('the error names the flag for another name only on a machine: members of the operator have no such setting', () => {
   const certificate = { subjectaltname: 'DNS:bao.example.com', subject: {} } as PeerCertificate;
   const { hint = '' } = tlsProblemOf(Object.assign(new Error(), checkName('bao-0', certificate))) ?? {};
   expect(render(hint, { ...KUBERNETES, place: 'machine' })).toContain('--tls-server-name');

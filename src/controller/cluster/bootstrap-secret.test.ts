@@ -5,8 +5,8 @@ import { OperatorFixture } from '../testing/operator-fixture.ts';
 
 test.each([
   ['of the operator is deleted', labelsOf('bao', 'server'), 'server.json', false, true],
-  ['of somebody else stays', {}, 'token', true, true],
-  ['of somebody else stays, and no member starts with its configuration', {}, 'server.json', true, false],
+  ['of a user stays', {}, 'token', true, true],
+  ['of a user stays, and no member starts with its configuration', {}, 'server.json', true, false],
 ])('on volumes that are set up, a Secret bao-bootstrap %s', async (...[, labels, key, stays, starts]) => {
   const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 1 });

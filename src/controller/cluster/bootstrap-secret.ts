@@ -6,7 +6,7 @@ import type { ClusterContext } from '../model/context.ts';
 
 /**
  * Deletes the Secret of the set-up. Members that start from now on must join the first one: each that found it would form its own cluster.
- * @throws {Failure} `config` if somebody else's Secret has its name, and members would take their configuration from it
+ * @throws {Failure} `config` if a user's Secret has its name, and members would take their configuration from it
  */
 export async function deleteBootstrapSecret(ctx: ClusterContext): Promise<void> {
   const { operator, cluster, names, secrets, signal } = ctx;

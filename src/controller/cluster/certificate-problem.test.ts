@@ -236,7 +236,7 @@ describe('the Secret bao-tls', () => {
     });
   }
 
-  test('keeps a certificate of somebody else, and restarts no member for it', async () => {
+  test('keeps a certificate that the operator has not issued, and restarts no member for it', async () => {
     const kube = await new RunningCluster().start({ tls: {} });
     overwrite(kube);
     const before = [kube.get(Secret, 'bao-tls'), membersOf(kube)];
@@ -306,7 +306,7 @@ describe('the Secret bao-tls', () => {
     expect(caIn(kube, 'bao-tls')).toBe(own);
   });
 
-  test('of somebody else is left alone with mode External', async () => {
+  test('of a user is left alone with mode External', async () => {
     const kube = await clusterWith(ALL, { tls: {} });
     overwrite(kube);
     const before = kube.get(Secret, 'bao-tls');

@@ -7,12 +7,12 @@ import type { Checker } from './checker.ts';
 const DELAY = 2 * MINUTE;
 
 const SAYS = {
-  'not-serving': 'Ready is True, but no leader has answered for two minutes',
-  'healthy-not-serving': 'status is healthy, but no leader has answered for two minutes',
-  'false-outage': 'Ready reports NotServing, but the leader has answered for two minutes',
+  'not-serving': 'Ready is True, but no leader has served for two minutes',
+  'healthy-not-serving': 'status is healthy, but no leader has served for two minutes',
+  'false-outage': 'Ready reports NotServing, but the leader has served for two minutes',
 } as const;
 
-/** `Ready` and `status` show whether a leader answers, and a mistake that the operator can catch causes no outage. */
+/** `Ready` and `status` show whether a leader serves, and a mistake that the operator can catch causes no outage. */
 export const ready: Checker = {
   name: 'ready',
   start(scene, violated) {

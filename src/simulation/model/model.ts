@@ -255,7 +255,7 @@ export class Model {
 
   #replaceData(secrets: ReadonlySet<string>): void {
     this.#setLive(secrets);
-    // Only a backup that a person has named ends the wish for other data.
+    // Lost secrets stay wanted, unless a person has named the backup.
     if (this.isRestoreOrdered) this.lost.clear();
     const order = this.#site.awaitsFirstData ? undefined : this.orders.shift();
     [this.isDataGone, this.hasChosenFirstData] = [false, false];

@@ -91,7 +91,7 @@ export class KubernetesSite implements Site {
     return !['Completed', 'Failed', undefined].includes(this.resource?.status?.sealKeyRotation?.phase);
   }
 
-  /** Whether clients of the Service get answers. */
+  /** Whether a leader serves the clients of the Service. */
   get serves(): boolean {
     return this.leader()?.failsAudit === false;
   }

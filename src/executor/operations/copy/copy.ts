@@ -285,7 +285,7 @@ function isReportedDamage(planning: CopyPlanning, key: string, { code }: Failure
   return isSameCluster && !hasOwnData(planning, key);
 }
 
-/** Whether a backup of the source has data that no later one has: it was restored since, or they have lost an engine, and nobody has accepted that. */
+/** Whether a backup of the source has data that no later one has: it was restored since, or they have lost an engine, and that loss is not accepted. */
 function hasOwnData({ from, now, origin, accepted }: CopyPlanning, key: string): boolean {
   const isKept = from.sidecars.has(sidecarKey({ key, kind: 'keep' }));
   const latest = latestBackup(from.backups, now, { origin });

@@ -57,7 +57,7 @@ export const AUDIT_STEPS = [
       if (site.cluster.auditMistake !== undefined || (await auditedLeader(scene)) === undefined)
         return undefined;
       ask.forget();
-      // A single member has nobody to hand over to, so only a refusal saves it.
+      // A single member has no standby to hand over to, so only a refusal saves it.
       model.mustKeepServing =
         (mistake !== 'prefix' || site.cluster.replicas > 1) && (await ask.status())?.state === 'healthy';
       site.cluster = { ...site.cluster, auditMistake: mistake };
