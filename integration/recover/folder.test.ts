@@ -6,6 +6,7 @@ import type { Found, RecoveredFolder } from '../../src/api/recovered-folder.ts';
 import { asFailure, Failure, sentence } from '../../src/base/failure.ts';
 import { parseExactJson } from '../../src/base/json.ts';
 import { runRecover } from '../../src/executor/cli/commands/recover.ts';
+import { sandboxBackup } from '../../src/executor/inspect/sandbox-backup.ts';
 import { searchFolder } from '../../src/executor/operations/recover/recover.ts';
 import { recoverFolderInto, type RecoverOptions } from '../../src/kubectl/commands/recover.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
@@ -62,12 +63,9 @@ async function fill(mount: string, names: readonly string[]): Promise<void> {
 
 /** What the executor finds in a backup that is made now. The server itself serves as the sandbox. */
 function backUp(path: string): Promise<Found> {
-  const sandbox = { ...bao(), time: new Date(), signal };
-  const backups = [{ manifest: aManifest(), skipped: [] }];
-  return searchFolder(
-    { backups, withSandbox: (_manifest, read) => read(sandbox), log: () => undefined },
-    path,
-  );
+  const opened = sandboxBackup({ ...bao(), signal }, { clusterId: bao().clusterId, time: new Date() });
+  const input = { backups: [{ manifest: aManifest(), skipped: [] }], log: () => undefined };
+  return searchFolder({ ...input, withBackup: (_manifest, _scope, read) => read(opened) }, path);
 }
 
 async function backUpFolder(path: string): Promise<RecoveredFolder> {

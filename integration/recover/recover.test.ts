@@ -6,7 +6,8 @@ import { messageOf, sentence, type Failure } from '../../src/base/failure.ts';
 import { Random } from '../../src/base/testing/oracle.ts';
 import { runRecover } from '../../src/executor/cli/commands/recover.ts';
 import { compareContents, contentsOf } from '../../src/executor/inspect/compare.ts';
-import type { UnsealedSandbox } from '../../src/executor/inspect/kv-reader.ts';
+import type { OpenedBackup } from '../../src/archive/opened-backup.ts';
+import { sandboxBackup } from '../../src/executor/inspect/sandbox-backup.ts';
 import { searchSecret } from '../../src/executor/operations/recover/recover.ts';
 import { recoverInto, type RecoverOptions } from '../../src/kubectl/commands/recover.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
@@ -112,7 +113,7 @@ let sandbox: ExecutorContainer;
 let harness: ExecutorHarness;
 let admin: string;
 /** A server into which the backup was restored. It serves all cases, where each run of the executor would start its own. */
-let restored: UnsealedSandbox;
+let restored: OpenedBackup;
 const stored = new Map<Case, string>();
 
 function urlOf({ namespace, mount, name }: Omit<Case, 'json'>, section = 'data/'): string {
@@ -189,7 +190,7 @@ beforeAll(async () => {
   expect(restore).toMatchObject({ exitCode: 0 });
   liveNode = connect(live);
   const { clusterId = '' } = await liveNode.health();
-  restored = { node: connect(fresh), clusterId, token: admin, time: new Date(), signal };
+  restored = sandboxBackup({ node: connect(fresh), token: admin, signal }, { clusterId, time: new Date() });
 });
 
 function executor(
@@ -199,7 +200,10 @@ function executor(
 ): ReturnType<typeof runRecover> {
   const backups = [{ manifest: { key: 'the-backup', started: new Date() } as BackupManifest, skipped: [] }];
   return runRecover({ argument, options, env }, (path) =>
-    searchSecret({ backups, withSandbox: (_manifest, read) => read(restored), log: () => undefined }, path),
+    searchSecret(
+      { backups, withBackup: (_manifest, _scope, read) => read(restored), log: () => undefined },
+      path,
+    ),
   );
 }
 
@@ -246,7 +250,7 @@ test('compare names edits of the policy default, mounts that were enabled again,
   await live.write('v1/C%23', { changed: true });
   const { parts, skipped, unreadable } = compareContents(
     await contentsOf(restored),
-    await contentsOf({ ...restored, node: liveNode }),
+    await contentsOf(sandboxBackup({ node: liveNode, token: admin, signal }, restored)),
   );
   const changed = (name: string): object => ({ added: [], removed: [], changed: [name] });
   expect(parts).toMatchObject({

@@ -23,18 +23,14 @@ export function apiPath(
   return `${namespace}${mount}${engine === 2 ? `${section}/` : ''}${name}`;
 }
 
-/** The API path that lists a location as a folder. */
-export function folderPath(location: KvPath): string {
-  return apiPath({ ...location, name: location.name && `${location.name}/` }, 'metadata');
+/** The folder that has the name of a location. */
+export function asFolder(location: KvPath): KvPath {
+  return { ...location, name: location.name && `${location.name}/` };
 }
 
-/** Version of a KV engine, from its entry in `sys/mounts`. */
-export function engineOf({
-  options,
-}: {
-  readonly options?: Readonly<Record<string, string>> | null | undefined;
-}): 1 | 2 {
-  return options?.version === '2' ? 2 : 1;
+/** The API path that lists a location as a folder. */
+export function folderPath(location: KvPath): string {
+  return apiPath(asFolder(location), 'metadata');
 }
 
 /** The namespace that `bao` would use, with a trailing slash; empty for the root namespace. */
@@ -73,11 +69,6 @@ function cleanPath(path: string): string {
 /** What is at a relative name in a folder. */
 export function inFolder({ namespace, mount, engine, name: folder }: KvPath, name: string): KvPath {
   return { namespace, mount, engine, name: folder === '' ? name : `${folder}/${name}` };
-}
-
-/** Whether a secrets engine has secrets that can be read again. */
-export function isKv({ type }: { readonly type: string }): boolean {
-  return type === 'kv' || type === 'generic';
 }
 
 const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });

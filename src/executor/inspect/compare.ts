@@ -1,21 +1,12 @@
 import { createHash } from 'node:crypto';
 import { PARTS, type Compared, type Part } from '../../api/difference.ts';
-import { apiPath, engineOf, isKv, type KvPath } from '../../recovery/kv-path.ts';
+import { engineOf, isKv } from '../../api/kv-engine.ts';
+import { wasDeleted, type Metadata, type OpenedBackup } from '../../archive/opened-backup.ts';
+import type { KvPath } from '../../recovery/kv-path.ts';
 import { changedSettings } from '../../recovery/kv-settings.ts';
-import {
-  listKeys,
-  namespaceState,
-  readMetadata,
-  readMounts,
-  readVersion,
-  requestSandbox,
-  wasDeleted,
-  type Metadata,
-  type UnsealedSandbox,
-} from './kv-reader.ts';
 import { walkFolder } from './walk-folder.ts';
 
-/** The names in a sandbox, each with a short text that changes with what it stands for. */
+/** The names in a backup, each with a short text that changes with what it stands for. */
 export interface Contents extends Readonly<Record<Part | 'password policies', Map<string, string>>> {
   /** The secrets of KV version 2, also deleted ones. */
   readonly histories: Map<string, SecretHistory>;
@@ -37,8 +28,8 @@ interface SecretHistory {
 /** Every namespace has these secrets engines. */
 const BUILT_IN_ENGINES: ReadonlySet<string> = new Set(['sys/', 'identity/', 'cubbyhole/']);
 
-/** Lists everything in a sandbox, in all its namespaces. Values are read only to see whether they have changed. */
-export async function contentsOf(sandbox: UnsealedSandbox): Promise<Contents> {
+/** Lists everything in a backup, in all its namespaces. Values are read only to see whether they have changed. */
+export async function contentsOf(backup: OpenedBackup): Promise<Contents> {
   const parts = Object.fromEntries(PARTS.map((part) => [part, new Map()])) as Record<
     Part,
     Map<string, string>
@@ -47,56 +38,52 @@ export async function contentsOf(sandbox: UnsealedSandbox): Promise<Contents> {
     ...parts,
     'password policies': new Map<string, string>(),
     histories: new Map<string, SecretHistory>(),
-    clusterId: sandbox.clusterId,
+    clusterId: backup.clusterId,
     skipped: new Map<string, string>(),
     unreadable: new Set<string>(),
   };
-  await addNamespace(sandbox, '', found);
+  await addNamespace(backup, '', found);
   return found;
 }
 
-async function addNamespace(sandbox: UnsealedSandbox, namespace: string, found: Contents): Promise<void> {
+async function addNamespace(backup: OpenedBackup, namespace: string, found: Contents): Promise<void> {
   // The UUID shows a mount that was disabled and enabled again, which has lost its data.
-  for (const [path, { type, uuid }] of await readMounts(sandbox, namespace, 'auth')) {
+  for (const [path, { type, uuid }] of await backup.mounts(namespace, 'auth')) {
     if (path !== 'token/') found['auth methods'].set(namespace + path, `${type} ${uuid}`);
   }
   for (const [part, kind] of [
     ['policies', 'acl'],
     ['password policies', 'password'],
   ] as const) {
-    const folder = `${namespace}sys/policies/${kind}`;
-    for (const name of await listKeys(sandbox, folder)) {
-      // The rest of the response changes with each write, also of the same text.
-      if (name !== 'root')
-        found[part].set(namespace + name, jsonHash((await dataAt(sandbox, `${folder}/${name}`))?.policy));
-    }
+    for (const [name, text] of await backup.policies(namespace, kind))
+      found[part].set(namespace + name, jsonHash(text));
   }
-  await addEngines(sandbox, namespace, found);
-  for (const name of await listKeys(sandbox, `${namespace}sys/namespaces`)) {
+  await addEngines(backup, namespace, found);
+  for (const name of await backup.namespaces(namespace)) {
     found.namespaces.set(namespace + name, '');
-    const state = await namespaceState(sandbox, namespace, name.slice(0, -1));
-    if (state === 'open') await addNamespace(sandbox, namespace + name, found);
+    const state = await backup.namespaceState(namespace, name);
+    if (state === 'open') await addNamespace(backup, namespace + name, found);
     else found.skipped.set(namespace + name, state);
   }
 }
 
-async function addEngines(sandbox: UnsealedSandbox, namespace: string, found: Contents): Promise<void> {
-  for (const [mount, entry] of await readMounts(sandbox, namespace, 'mounts')) {
+async function addEngines(backup: OpenedBackup, namespace: string, found: Contents): Promise<void> {
+  for (const [mount, entry] of await backup.mounts(namespace, 'mounts')) {
     if (BUILT_IN_ENGINES.has(mount)) continue;
     const engine = engineOf(entry);
     found['secrets engines'].set(namespace + mount, `${entry.type} ${engine} ${entry.uuid}`);
-    if (isKv(entry)) await addSecrets(sandbox, { namespace, mount, engine, name: '' }, found);
+    if (isKv(entry)) await addSecrets(backup, { namespace, mount, engine, name: '' }, found);
   }
 }
 
-async function addSecrets(sandbox: UnsealedSandbox, engine: KvPath, found: Contents): Promise<void> {
+async function addSecrets(backup: OpenedBackup, engine: KvPath, found: Contents): Promise<void> {
   const prefix = engine.namespace + engine.mount;
-  const unreadable = await walkFolder(sandbox, engine, async (secret, name, listed) => {
-    const metadata = secret.engine === 2 ? (listed ?? (await readMetadata(sandbox, secret))) : undefined;
+  const unreadable = await walkFolder(backup, engine, async (secret, name, listed) => {
+    const metadata = secret.engine === 2 ? (listed ?? (await backup.metadata(secret))) : undefined;
     if (metadata !== undefined) found.histories.set(prefix + name, historyOf(metadata));
     const values = await (secret.engine === 2
-      ? latestValues(sandbox, secret, metadata)
-      : dataAt(sandbox, apiPath(secret, 'data')).then((data) => data ?? ''));
+      ? latestValues(backup, secret, metadata)
+      : backup.readPlain(secret).then((data) => data ?? ''));
     if (values !== undefined) found.secrets.set(prefix + name, jsonHash(values));
   });
   for (const name of unreadable) found.unreadable.add(prefix + name);
@@ -113,22 +100,14 @@ function historyOf(metadata: Metadata): SecretHistory {
 
 /** What readers get; undefined if it was deleted. A recovered secret has these values under another number and time. */
 async function latestValues(
-  sandbox: UnsealedSandbox,
+  backup: OpenedBackup,
   secret: KvPath,
   metadata: Metadata | undefined,
 ): Promise<unknown> {
   const latest = metadata?.versions[metadata.current_version];
   if (metadata === undefined || latest === undefined) return undefined;
-  if (latest.destroyed || wasDeleted(sandbox, latest.deletion_time)) return undefined;
-  return (await readVersion(sandbox, secret, metadata.current_version, latest.deletion_time)) ?? '';
-}
-
-async function dataAt(
-  sandbox: UnsealedSandbox,
-  path: string,
-): Promise<Readonly<Record<string, unknown>> | undefined> {
-  const response = await requestSandbox(sandbox, 'GET', path, { exact: true });
-  return (response as { readonly data?: Record<string, unknown> } | undefined)?.data;
+  if (latest.destroyed || wasDeleted(backup, latest)) return undefined;
+  return await backup.readVersion(secret, metadata.current_version, latest);
 }
 
 function jsonHash(value: unknown): string {

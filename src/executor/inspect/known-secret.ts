@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { hideSecretValue } from '../../openbao/refusal.ts';
 import { apiPath } from '../../recovery/kv-path.ts';
-import { requestSandbox, type SandboxReader } from './kv-reader.ts';
+import { requestSandbox, sandboxTables, type SandboxLogin } from './sandbox-backup.ts';
 import { locate } from './locate.ts';
 
 /**
@@ -11,7 +11,7 @@ import { locate } from './locate.ts';
  * @throws {Failure} `rehearsal-failed` if it is missing, or the error of a read
  */
 export async function requireSecret(
-  sandbox: SandboxReader,
+  sandbox: SandboxLogin,
   { secret, namespace }: { readonly secret: string; readonly namespace: string },
   closedNamespaces: readonly string[],
 ): Promise<void> {
@@ -38,15 +38,11 @@ const nonEmptySchema = z.object({
 const versionedSchema = z.object({ data: nonEmptySchema });
 
 /** KV version 2 also responds with settings and metadata, which show nothing about values. So there, only `data/` is read. */
-async function hasValues(
-  sandbox: SandboxReader,
-  path: string,
-  version: string | undefined,
-): Promise<boolean> {
+async function hasValues(sandbox: SandboxLogin, path: string, version: string | undefined): Promise<boolean> {
   const query = version === undefined ? undefined : { version };
   const read = (at: string): Promise<unknown> =>
     requestSandbox(sandbox, 'GET', at, { query }).catch(hideSecretValue);
-  const located = await locate(sandbox, path);
+  const located = await locate(sandboxTables(sandbox), path);
   if (!('location' in located) || located.location.engine === 1)
     return nonEmptySchema.safeParse(await read(path)).success;
   const { location } = located;

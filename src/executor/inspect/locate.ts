@@ -1,6 +1,6 @@
 import type { Miss, SecretLocation } from '../../api/recovered.ts';
-import { engineOf, isKv } from '../../recovery/kv-path.ts';
-import { namespaceState, readMounts, type Mount, type SandboxReader } from './kv-reader.ts';
+import { engineOf, isKv } from '../../api/kv-engine.ts';
+import type { Mount, MountTables } from '../../archive/opened-backup.ts';
 
 /** A backup does not have what is searched. A miss has a failure if its cause is more specific than "not found". */
 export type Absence =
@@ -27,23 +27,19 @@ const BUILT_IN = [
 ] as const;
 
 /**
- * Finds the KV engine of a path in a sandbox.
+ * Finds the KV engine of a path in a backup.
  * @param path from the root namespace, as `secretPath` returns it
  * @param namespace the part of the path that is known to be a namespace
  */
-export async function locate(
-  sandbox: SandboxReader,
-  path: string,
-  namespace = '',
-): Promise<Located | Absence> {
+export async function locate(backup: MountTables, path: string, namespace = ''): Promise<Located | Absence> {
   const rest = path.slice(namespace.length);
   const builtIn = BUILT_IN.find(([prefix]) => `${rest}/`.startsWith(prefix))?.[1];
   if (builtIn !== undefined) return { miss: { ...notKv(path, `is ${builtIn}`), isFinal: namespace === '' } };
-  const mounts = await readMounts(sandbox, namespace, 'mounts');
+  const mounts = await backup.mounts(namespace, 'mounts');
   const match = mounts.find(([mount]) => `${rest}/`.startsWith(mount));
   if (match === undefined) {
     const isAbove = mounts.some(([mount]) => mount.startsWith(`${rest}/`));
-    return isAbove ? aboveEngines(path) : locateInChild(sandbox, path, namespace);
+    return isAbove ? aboveEngines(path) : locateInChild(backup, path, namespace);
   }
   const [mount, entry] = match;
   if (!isKv(entry))
@@ -52,16 +48,12 @@ export async function locate(
   return { entry, location: { namespace, mount, engine: engineOf(entry), name, mountId: entry.uuid } };
 }
 
-async function locateInChild(
-  sandbox: SandboxReader,
-  path: string,
-  parent: string,
-): Promise<Located | Absence> {
+async function locateInChild(backup: MountTables, path: string, parent: string): Promise<Located | Absence> {
   const [name = '', ...others] = path.slice(parent.length).split('/');
-  const state = await namespaceState(sandbox, parent, name);
-  if (state === 'missing') return { miss: {} };
+  if (!(await backup.namespaces(parent)).includes(`${name}/`)) return { miss: {} };
   if (others.length === 0) return aboveEngines(path);
-  if (state === 'open') return locate(sandbox, path, `${parent}${name}/`);
+  const state = await backup.namespaceState(parent, `${name}/`);
+  if (state === 'open') return locate(backup, path, `${parent}${name}/`);
   const message = `${path}: the namespace ${parent}${name}/ is ${state} in the backup`;
   const action = state === 'sealed' ? 'unseal the namespace with its own keys' : 'unlock the namespace';
   const hint = `Restore the backup into an empty server, ${action}, and read the secret there.`;

@@ -5,15 +5,11 @@ import { Failure } from '../../base/failure.ts';
 import { apiPath, folderPath, type KvPath } from '../../recovery/kv-path.ts';
 import { changedSettings } from '../../recovery/kv-settings.ts';
 import {
-  listKeys,
-  readConfig,
-  readMetadata,
-  readPlain,
-  readVersion,
+  UnreadableEntry,
   wasDeleted,
   type Metadata,
-  type UnsealedSandbox,
-} from './kv-reader.ts';
+  type OpenedBackup,
+} from '../../archive/opened-backup.ts';
 import { locate, type Absence, type DeletedVersions, type Located } from './locate.ts';
 import { walkFolder } from './walk-folder.ts';
 
@@ -57,11 +53,11 @@ interface Collected {
  * @throws {Failure} `config` if the values are too large for one run
  */
 export async function readFolder(
-  sandbox: UnsealedSandbox,
+  backup: OpenedBackup,
   path: string,
   maxSize = MAX_SIZE,
 ): Promise<FolderInBackup | Absence | (Absence & FolderPast)> {
-  const located = await locate(sandbox, path);
+  const located = await locate(backup, path);
   if (!('location' in located)) return located;
   const { location } = located;
   const found: Collected = {
@@ -72,9 +68,9 @@ export async function readFolder(
     changes: { created: [], deleted: [], destroyed: [] },
   };
   let size = 0;
-  const unreadable = await walkFolder(sandbox, location, async (secret, name, metadata) => {
+  const unreadable = await walkFolder(backup, location, async (secret, name, metadata) => {
     if (size > maxSize) return;
-    const latest = await readLatest(sandbox, { secret, name }, metadata, found);
+    const latest = await readLatest(backup, { secret, name }, metadata, found);
     if (latest === undefined) found.deleted.push(name);
     else found.secrets.push({ name, ...latest });
     size += name.length + JSON.stringify(latest ?? '').length;
@@ -84,14 +80,14 @@ export async function readFolder(
       hint: 'Recover its folders one at a time.',
     });
   }
-  const hasNamesake = await isSecret(sandbox, location);
+  const hasNamesake = await isSecret(backup, location);
   const { changes, deletedVersions, deletionTimes } = found;
   if (found.secrets.length + unreadable.length === 0)
     return { ...missAt(path, location, hasNamesake), changes, deletedVersions, deletionTimes };
   const folder = {
     ...location,
     path: `${path}/`,
-    settings: await readSettings(sandbox, located),
+    settings: await readSettings(backup, located),
     secrets: found.secrets.toSorted((one, other) => (one.name < other.name ? -1 : 1)),
     deleted: found.deleted.toSorted(),
     unreadable,
@@ -102,13 +98,13 @@ export async function readFolder(
 
 /** @returns undefined if the latest version was deleted or destroyed */
 async function readLatest(
-  sandbox: UnsealedSandbox,
+  backup: OpenedBackup,
   { secret, name }: { readonly secret: KvPath; readonly name: string },
   listed: Metadata | undefined,
   { changes, deletedVersions, deletionTimes }: Collected,
 ): Promise<Omit<FolderSecret, 'name'> | undefined> {
-  if (secret.engine === 1) return { metadata: {}, data: required(await readPlain(sandbox, secret)) };
-  const stored = required(listed ?? (await readMetadata(sandbox, secret)));
+  if (secret.engine === 1) return { metadata: {}, data: required(await backup.readPlain(secret)) };
+  const stored = required(listed ?? (await backup.metadata(secret)));
   const version = stored.current_version;
   const latest = stored.versions[version];
   if (stored.created_time !== undefined) changes.created.push(Date.parse(stored.created_time));
@@ -117,13 +113,13 @@ async function readLatest(
     changes.destroyed.push(Date.parse(latest.created_time));
     return undefined;
   }
-  if (wasDeleted(sandbox, latest.deletion_time)) {
+  if (wasDeleted(backup, latest)) {
     changes.deleted.push(Date.parse(latest.deletion_time));
     deletedVersions.set(name, Date.parse(latest.created_time));
     deletionTimes.set(name, Date.parse(latest.deletion_time));
     return undefined;
   }
-  const data = required(await readVersion(sandbox, secret, version, latest.deletion_time));
+  const data = await backup.readVersion(secret, version, latest);
   const times = {
     time: latest.created_time,
     created: stored.created_time,
@@ -133,18 +129,20 @@ async function readLatest(
 }
 
 function required<T>(value: T | undefined): T {
-  if (value === undefined) throw new Failure('server-failed', 'the sandbox does not return a listed secret');
+  if (value === undefined) throw new UnreadableEntry('the backup does not have a secret that it lists');
   return value;
 }
 
-async function isSecret(sandbox: UnsealedSandbox, location: KvPath): Promise<boolean> {
+async function isSecret(backup: OpenedBackup, location: KvPath): Promise<boolean> {
   if (location.name === '') return false;
-  const at = location.name.lastIndexOf('/') + 1;
-  const siblings = await listKeys(
-    sandbox,
-    apiPath({ ...location, name: location.name.slice(0, at) }, 'metadata'),
-  );
-  return siblings.includes(location.name.slice(at));
+  try {
+    return (
+      (await (location.engine === 1 ? backup.readPlain(location) : backup.metadata(location))) !== undefined
+    );
+  } catch (error) {
+    if (error instanceof UnreadableEntry) return true;
+    throw error;
+  }
 }
 
 function missAt(
@@ -170,9 +168,9 @@ const enableSchema = z.object({
   config: z.looseObject({ default_lease_ttl: ttlSchema, max_lease_ttl: ttlSchema }).partial().optional(),
 });
 
-async function readSettings(sandbox: UnsealedSandbox, { location, entry }: Located): Promise<EngineSettings> {
+async function readSettings(backup: OpenedBackup, { location, entry }: Located): Promise<EngineSettings> {
   return {
     enable: enableSchema.parse(entry),
-    config: location.engine === 2 ? await readConfig(sandbox, location) : {},
+    config: location.engine === 2 ? changedSettings(await backup.config(location)) : {},
   };
 }

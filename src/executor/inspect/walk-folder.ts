@@ -1,30 +1,21 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
-import { Failure, type FailureCode } from '../../base/failure.ts';
 import { inFolder, type KvPath } from '../../recovery/kv-path.ts';
-import { listWithMetadata, type Metadata, type UnsealedSandbox } from './kv-reader.ts';
-
-/** A refused read, a redirect for a name with an empty segment, and a name with the segment `.` or `..`. */
-const OF_ONE_ENTRY: ReadonlySet<FailureCode> = new Set([
-  'server-failed',
-  'server-sealed',
-  'no-leader',
-  'config',
-]);
+import { UnreadableEntry, type Metadata, type OpenedBackup } from '../../archive/opened-backup.ts';
 
 /**
  * Visits every secret below a folder, several at a time.
  * @param visit also gets the name relative to the folder, and the metadata if the listing had it
- * @returns the relative names of secrets and folders that OpenBao lists but does not return
+ * @returns the relative names of secrets and folders that are listed but cannot be read
  */
 export async function walkFolder(
-  sandbox: UnsealedSandbox,
+  backup: OpenedBackup,
   folder: KvPath,
   visit: (secret: KvPath, name: string, metadata: Metadata | undefined) => Promise<void>,
 ): Promise<string[]> {
   const unreadable: string[] = [];
   const list = async (below: string) =>
-    (await listWithMetadata(sandbox, inFolder(folder, below))).map(([key, metadata]) => ({
-      name: below + key,
+    (await backup.list(inFolder(folder, below))).map(({ name, metadata }) => ({
+      name: below + name,
       metadata,
     }));
   let level = await list('');
@@ -35,8 +26,7 @@ export async function walkFolder(
         if (name.endsWith('/')) next.push(await list(name));
         else await visit(inFolder(folder, name), name, metadata);
       } catch (error) {
-        if (!(error instanceof Failure && OF_ONE_ENTRY.has(error.code))) throw error;
-        // The message is dropped: it can contain the secret's value.
+        if (!(error instanceof UnreadableEntry)) throw error;
         unreadable.push(name);
       }
     });

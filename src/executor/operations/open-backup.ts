@@ -3,7 +3,8 @@ import { asFailure, Failure } from '../../base/failure.ts';
 import { openSandbox, type Sandbox, type SandboxInput } from '../../sandbox/sandbox.ts';
 import { toleratedWarning } from '../../archive/archive.ts';
 import { requireFacts, type BackupFacts } from '../../archive/facts.ts';
-import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
+import type { OpenedBackup, Scope } from '../../archive/opened-backup.ts';
+import { sandboxBackup } from '../inspect/sandbox-backup.ts';
 import type { Candidate } from '../repository/select.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 import { words, flag, warning, type Words } from '../../base/words.ts';
@@ -28,10 +29,11 @@ export interface SandboxCandidate extends Pick<Candidate, 'skipped'> {
   readonly manifest: BackupFacts;
 }
 
-/** Opens a backup in a sandbox, and closes it when `read` is done. */
-export type WithSandbox = <T>(
+/** Opens a backup, and closes it when `read` is done. `read` must stay within the scope, and may be called more than once. */
+export type WithBackup = <T>(
   manifest: BackupFacts,
-  read: (sandbox: UnsealedSandbox) => Promise<T>,
+  scope: Scope,
+  read: (backup: OpenedBackup) => Promise<T>,
 ) => Promise<T>;
 
 /**
@@ -74,8 +76,8 @@ export function sandboxOpener(
   reader: SnapshotReader,
   settingsFor: SettingsFor,
   { log, signal }: { readonly log: (line: Words) => void; readonly signal: AbortSignal },
-): WithSandbox {
-  return async (manifest, read) => {
+): WithBackup {
+  return async (manifest, _scope, read) => {
     const settings = await settingsFor(manifest, reader);
     if ((settings.seal ?? settings.unsealKeys) === undefined) throw sealed(manifest, settings);
     const { sandbox, used } = await openWithEitherSeal(settings, {
@@ -92,7 +94,9 @@ export function sandboxOpener(
       if (advice !== undefined)
         log(warning(`backup ${nameOf(manifest.key)} does not open with the servers' seal: ${advice}`));
       const { token, clusterId } = sandbox.open;
-      return await read({ node: sandbox.node, token, clusterId, time: manifest.finished, signal });
+      return await read(
+        sandboxBackup({ node: sandbox.node, token, signal }, { clusterId, time: manifest.finished }),
+      );
     } finally {
       await sandbox.close();
     }

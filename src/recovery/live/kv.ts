@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { baoCommand } from '../kv-commands.ts';
-import { apiPath, engineOf, isKv, type KvPath } from '../kv-path.ts';
+import { engineOf, isKv } from '../../api/kv-engine.ts';
+import { apiPath, type KvPath } from '../kv-path.ts';
 import { changedSettings, isSameJson } from '../kv-settings.ts';
 import { engineAt, engineById, requireSameNamespace } from './mounts.ts';
 import { valuesSchema, type RecoveredSecret, type RecoveredVersion } from '../../api/recovered.ts';

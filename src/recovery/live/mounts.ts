@@ -1,7 +1,8 @@
 import * as z from 'zod';
 import type { SecretLocation } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
-import { engineOf, type KvPath } from '../kv-path.ts';
+import { engineOf } from '../../api/kv-engine.ts';
+import { type KvPath } from '../kv-path.ts';
 import { ignoreForbidden } from './permissions.ts';
 import type { LiveServer } from './server.ts';
 

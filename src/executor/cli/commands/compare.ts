@@ -72,10 +72,10 @@ interface Side extends Pick<BackupFacts, 'key' | 'started'> {
 async function sideOf(source: BackupSource, settingsFor: SettingsFor, input: CommandInput): Promise<Side> {
   const { log, signal } = input;
   const facts = await factsOf(source, await selectFrom(source, signal), signal);
-  const withSandbox = sandboxOpener(source.reader, settingsFor, input);
+  const withBackup = sandboxOpener(source.reader, settingsFor, input);
   const read = (): Promise<Contents> => {
     log(`looking into ${nameOf(facts.key)}`);
-    return withSandbox(facts, contentsOf);
+    return withBackup(facts, { kind: 'everything' }, contentsOf);
   };
   return { key: facts.key, started: facts.started, read };
 }

@@ -184,7 +184,7 @@ async function searchSource(input: CommandInput, settingsFor: SettingsFor, path:
   const { repository, reader, selector } = source;
   const last = typeof fallback === 'string' ? fallback : undefined;
   const backups = candidatesOf(source, (stored) => backupsToSearch(stored, selector, last, signal), signal);
-  const withSandbox = sandboxOpener(reader, settingsFor, input);
+  const withBackup = sandboxOpener(reader, settingsFor, input);
   const findReplaced: SearchInput['findReplaced'] = async (mayHave) =>
     repository && (await findPreRestore(repository, selector, signal, mayHave));
   const isNamed = selector.wanted !== LATEST;
@@ -197,7 +197,7 @@ async function searchSource(input: CommandInput, settingsFor: SettingsFor, path:
       throw error;
     }
   };
-  const search = { backups, withSandbox, findReplaced, findRolledBack, isNamed, log };
+  const search = { backups, withBackup, findReplaced, findRolledBack, isNamed, log };
   const version = typeof secretVersion === 'string' ? Number(secretVersion) : undefined;
   return await (options.recursive === true
     ? searchFolder(search, path)

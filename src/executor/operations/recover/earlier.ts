@@ -33,7 +33,7 @@ const isSameSecret = (one: Secret, other: Secret): boolean =>
  */
 export async function findVersion(
   search: BackupSearch<SecretInBackup>,
-  { withSandbox, log }: SearchInput,
+  { withBackup, log }: SearchInput,
   hit: SecretHit,
   wanted: number,
 ): Promise<SecretHit> {
@@ -45,9 +45,9 @@ export async function findVersion(
     const at = Math.floor((rest.length - 1) / 2);
     const manifest = rest[at] as BackupFacts;
     log(`looking for version ${wanted} in ${nameOf(manifest.key)}`);
-    const opened = await withSandbox(manifest, async (sandbox) => ({
-      found: await findSecret(sandbox, secret.path),
-      clusterId: sandbox.clusterId,
+    const opened = await withBackup(manifest, { kind: 'secret', path: secret.path }, async (backup) => ({
+      found: await findSecret(backup, secret.path),
+      clusterId: backup.clusterId,
     })).catch((error: unknown) => {
       if (!isDamage(error)) throw error;
       log(warning(`${manifest.key} is damaged, and is skipped`));
@@ -66,7 +66,7 @@ export async function findVersion(
  */
 export async function findEarlier(
   search: BackupSearch<SecretInBackup>,
-  { withSandbox, log }: SearchInput,
+  { withBackup, log }: SearchInput,
   { found: { secret }, manifest }: SecretHit,
 ): Promise<RecoveredSecret['earlier']> {
   const created = Date.parse(secret.created ?? '');
@@ -80,9 +80,9 @@ export async function findEarlier(
   let unread = before.length;
   for (const backup of new Set([before[0], lastLoss].filter((each) => each !== undefined))) {
     log(`checking whether the older backup ${nameOf(backup.key)} has an earlier secret at this path`);
-    const found = await withSandbox(backup, (sandbox) => findSecret(sandbox, secret.path)).catch(
-      unlessInterrupted,
-    );
+    const found = await withBackup(backup, { kind: 'secret', path: secret.path }, (opened) =>
+      findSecret(opened, secret.path),
+    ).catch(unlessInterrupted);
     if (found !== undefined) unread -= 1;
     if (found !== undefined && 'secret' in found && hasOtherValues(found.secret, secret))
       return { backup: backup.key };

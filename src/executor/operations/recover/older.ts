@@ -30,7 +30,7 @@ export interface More extends Pick<RecoveredFolder, 'older' | 'recreated' | 'unc
  * @param beforeLosses the backups to open for these changes, the most likely first
  */
 export async function findMore(
-  { withSandbox, findRolledBack, log }: SearchInput,
+  { withBackup, findRolledBack, log }: SearchInput,
   path: string,
   { folder, changes }: FolderInBackup,
   beforeLosses: (changes: FolderChanges) => BackupFacts[],
@@ -45,7 +45,9 @@ export async function findMore(
   for (let [next] = suspects(); next !== undefined && opened.size < OLDER_TRIES; [next] = suspects()) {
     opened.add(next);
     log(`checking whether the older backup ${nameOf(next.key)} has more`);
-    const found = await withSandbox(next, (sandbox) => readFolder(sandbox, path)).catch(unlessInterrupted);
+    const found = await withBackup(next, { kind: 'folder', path }, (backup) =>
+      readFolder(backup, path),
+    ).catch(unlessInterrupted);
     if (found === undefined || 'closed' in found) {
       failed.unshift(next);
       continue;

@@ -7,7 +7,8 @@ import { LATEST } from '../../repository/select.ts';
 import { runRecover } from '../../cli/commands/recover.ts';
 import { compareContents, contentsOf } from '../../inspect/compare.ts';
 import { findSecret } from '../../inspect/find-secret.ts';
-import type { UnsealedSandbox } from '../../inspect/kv-reader.ts';
+import type { OpenedBackup } from '../../../archive/opened-backup.ts';
+import { sandboxBackup, type SandboxLogin } from '../../inspect/sandbox-backup.ts';
 import { searchSecret } from './recover.ts';
 import { backupsToSearch, findPreRestore } from './backups.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
@@ -16,13 +17,13 @@ import type { Words } from '../../../base/words.ts';
 type Responses = Readonly<Record<string, unknown>>;
 
 /** A sandbox that responds as OpenBao does, and what it was asked to change. */
-function sandboxWith(responses: Responses): UnsealedSandbox & { readonly changes: unknown[] } {
+function sandboxWith(
+  responses: Responses,
+  time = new Date('2026-12-05T00:00:00Z'),
+): OpenedBackup & { readonly changes: unknown[] } {
   const changes: unknown[] = [];
-  return {
-    changes,
-    clusterId: 'cluster',
+  const login: SandboxLogin = {
     token: 'root',
-    time: new Date('2026-12-05T00:00:00Z'),
     signal: new AbortController().signal,
     node: {
       request: (method, path, options) => {
@@ -35,6 +36,7 @@ function sandboxWith(responses: Responses): UnsealedSandbox & { readonly changes
       },
     },
   };
+  return { ...sandboxBackup(login, { clusterId: 'cluster', time }), changes };
 }
 
 const version = (created: string, deleted = ''): object => ({
@@ -128,7 +130,7 @@ test('a damaged backup is named, and the one before it is searched', async () =>
           manifest: { key, started: new Date(0) } as BackupManifest,
           skipped: [],
         })),
-        withSandbox: ({ key }, read) =>
+        withBackup: ({ key }, _scope, read) =>
           key === 'bad'
             ? Promise.reject(new Failure('snapshot-unproven', 'cut'))
             : read(sandboxWith(RESPONSES)),
@@ -205,7 +207,7 @@ function recoverFrom(contents: (Responses | 'cut')[], path: string, fallback?: n
     searchSecret(
       {
         backups: backupsToSearch(repositoryIn(store), selector, fallbackKey, new AbortController().signal),
-        withSandbox: ({ key }, read) => read(sandboxWith(contents[keys.indexOf(key)] as Responses)),
+        withBackup: ({ key }, _scope, read) => read(sandboxWith(contents[keys.indexOf(key)] as Responses)),
         log: (line) => log.push(String(line)),
       },
       path,
@@ -260,7 +262,7 @@ test('the backup that retention keeps for its data is searched last, and a pre-r
     searchSecret(
       {
         backups: backupsToSearch(repository, selector, undefined, signal),
-        withSandbox: ({ key }, read) => read(sandboxWith(key === good.key ? RESPONSES : WITHOUT)),
+        withBackup: ({ key }, _scope, read) => read(sandboxWith(key === good.key ? RESPONSES : WITHOUT)),
         findReplaced: () => findPreRestore(repository, selector, signal),
         log: () => undefined,
       },
@@ -294,17 +296,19 @@ test('an unusable backup is named that is older than all usable ones', async () 
 });
 
 test('a version that expired after the backup was not deleted in it', async () => {
-  const sandbox = { ...sandboxWith(RESPONSES), time: new Date('2020-01-02T00:00:00Z') };
   const versions = { 3: version('2020-01-01T00:00:00Z', '2020-01-03T00:00:00Z') };
-  const { node, changes } = sandboxWith({
-    ...RESPONSES,
-    'GET secret/metadata/app/db': { data: { current_version: 3, versions } },
-  });
-  expect(await findSecret({ ...sandbox, node }, 'secret/app/db')).toMatchObject({
+  const sandbox = sandboxWith(
+    {
+      ...RESPONSES,
+      'GET secret/metadata/app/db': { data: { current_version: 3, versions } },
+    },
+    new Date('2020-01-02T00:00:00Z'),
+  );
+  expect(await findSecret(sandbox, 'secret/app/db')).toMatchObject({
     secret: { versions: [{ deleted: false }] },
   });
-  expect(changes).toEqual([{ path: 'secret/undelete/app/db', body: { versions: [3] } }]);
-  expect((await contentsOf({ ...sandbox, node })).secrets.has('secret/app/db')).toBe(true);
+  expect(sandbox.changes).toEqual([{ path: 'secret/undelete/app/db', body: { versions: [3] } }]);
+  expect((await contentsOf(sandbox)).secrets.has('secret/app/db')).toBe(true);
 });
 
 test('a latest version that was destroyed is named', async () => {
@@ -339,5 +343,5 @@ test('entries that OpenBao does not return are named without their values, and t
   expect(compared.unreadable).toEqual(['old//', 'old/thing']);
   expect(compared.parts.secrets).toEqual({ added: ['old/z'], removed: [], changed: [] });
   expect(describeCompared({ from: 'a', to: 'b', ...compared })).toContain('Not compared: old/thing,');
-  await expect(findSecret(odd, 'old/thing')).rejects.toThrow(/: 400 \(the reason is not shown/);
+  await expect(findSecret(odd, 'old/thing')).rejects.toThrow(/does not return it \(the reason is not shown/);
 });

@@ -23,7 +23,9 @@ export async function searchSecret(
   path: string,
   version?: number,
 ): Promise<SearchResult> {
-  const search = new BackupSearch<SecretInBackup>(input, (sandbox) => findSecret(sandbox, path));
+  const search = new BackupSearch<SecretInBackup>(input, { kind: 'secret', path }, (backup) =>
+    findSecret(backup, path),
+  );
   const first = await search.run();
   if (first === undefined) return { miss: await missOf(search, input, path) };
   if ('closed' in first.found) return { miss: closedIn(first.manifest, first.found.closed) };
@@ -44,7 +46,9 @@ export async function searchSecret(
  * @throws {Failure} that of the first backup if all are damaged
  */
 export async function searchFolder(input: SearchInput, path: string): Promise<Found> {
-  const search = new BackupSearch<FolderInBackup>(input, (sandbox) => readFolder(sandbox, path));
+  const search = new BackupSearch<FolderInBackup>(input, { kind: 'folder', path }, (backup) =>
+    readFolder(backup, path),
+  );
   const hit = await search.run();
   if (hit === undefined) return { miss: await folderMissOf(search, input, path) };
   const { found, manifest } = hit;

@@ -4,7 +4,8 @@ import { Random } from '../../../base/testing/oracle.ts';
 import { requireFolderFlags } from '../../../recovery/recover-folder.ts';
 import { discardedNotice, outdatedFailure } from '../../../recovery/not-back.ts';
 import { warningsAbout } from '../../../recovery/versions.ts';
-import type { UnsealedSandbox } from '../../inspect/kv-reader.ts';
+import type { OpenedBackup } from '../../../archive/opened-backup.ts';
+import { sandboxBackup } from '../../inspect/sandbox-backup.ts';
 import { readFolder } from '../../inspect/read-folder.ts';
 import { LATEST } from '../../repository/select.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
@@ -49,7 +50,7 @@ function sandboxOf(
   }: Engine,
   time: Date,
   deletedAt = time,
-): UnsealedSandbox {
+): OpenedBackup {
   const own =
     id === undefined || isElsewhere
       ? {}
@@ -80,7 +81,10 @@ function sandboxOf(
     const data = respond(method, path);
     return Promise.resolve(data === undefined ? undefined : { data });
   };
-  return { node: { request }, clusterId: 'cluster', token: '', time, signal: new AbortController().signal };
+  return sandboxBackup(
+    { node: { request }, token: '', signal: new AbortController().signal },
+    { clusterId: 'cluster', time },
+  );
 }
 
 /** Hourly backups, the newest first. Another engine changes in each of them. */
@@ -95,7 +99,7 @@ function historyOf(engines: readonly Engine[]): SearchInput & { keys: string[]; 
   const keys = manifests.map(({ key }) => key);
   const opened: number[] = [];
   const deletedAt = ago((engines.findLastIndex(({ deleted }) => deleted !== undefined) + 0.5) * HOUR);
-  const withSandbox: SearchInput['withSandbox'] = ({ key, finished }, read) => {
+  const withBackup: SearchInput['withBackup'] = ({ key, finished }, _scope, read) => {
     const engine = engines[keys.indexOf(key)] ?? {};
     opened.push(keys.indexOf(key));
     return engine.failure ? Promise.reject(engine.failure) : read(sandboxOf(engine, finished, deletedAt));
@@ -103,7 +107,7 @@ function historyOf(engines: readonly Engine[]): SearchInput & { keys: string[]; 
   return {
     keys,
     opened,
-    withSandbox,
+    withBackup,
     backups: manifests.map((manifest) => ({ manifest, skipped: [] })),
     log: () => undefined,
   };

@@ -1,10 +1,10 @@
 import type { Miss } from '../../../api/recovered.ts';
 import { asFailure, type Failure } from '../../../base/failure.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
-import type { UnsealedSandbox } from '../../inspect/kv-reader.ts';
+import type { OpenedBackup, Scope } from '../../../archive/opened-backup.ts';
 import type { Absence, DeletedVersions } from '../../inspect/locate.ts';
 import { isDamage } from '../../repository/object-faults.ts';
-import type { SandboxCandidate, WithSandbox } from '../open-backup.ts';
+import type { SandboxCandidate, WithBackup } from '../open-backup.ts';
 import type { Rollback } from './discarded.ts';
 import { PathHistory } from './history.ts';
 import { words, warning, type Words } from '../../../base/words.ts';
@@ -14,7 +14,7 @@ import { problemOf, withKey, nameOf } from '../../../archive/backup-names.ts';
 export interface SearchInput {
   /** The newest first. */
   readonly backups: AsyncIterable<SandboxCandidate> | Iterable<SandboxCandidate>;
-  readonly withSandbox: WithSandbox;
+  readonly withBackup: WithBackup;
   /** Finds the key of a pre-restore backup that may have the path. */
   readonly findReplaced?: (mayHave?: (backup: BackupFacts) => boolean) => Promise<string | undefined>;
   /** Finds the restore that has discarded the data of a backup. */
@@ -42,15 +42,17 @@ export class BackupSearch<T extends object> {
   /** What these backups have of a folder as deleted. */
   readonly deletedVersions = new Map<BackupFacts, DeletedVersions | undefined>();
   readonly #input: SearchInput;
-  readonly #look: (sandbox: UnsealedSandbox) => Promise<T | Absence>;
+  readonly #scope: Scope;
+  readonly #look: (backup: OpenedBackup) => Promise<T | Absence>;
   readonly #source: AsyncGenerator<SandboxCandidate>;
   readonly #candidates: SandboxCandidate[] = [];
   readonly #damaged = new Map<BackupFacts, Failure>();
   /** Why the list of backups has ended early. It matters only if no listed backup has the path. */
   #listFailure: Failure | undefined;
 
-  constructor(input: SearchInput, look: (sandbox: UnsealedSandbox) => Promise<T | Absence>) {
+  constructor(input: SearchInput, scope: Scope, look: (backup: OpenedBackup) => Promise<T | Absence>) {
     this.#input = input;
+    this.#scope = scope;
     this.#look = look;
     this.#source = (async function* () {
       yield* input.backups;
@@ -167,9 +169,9 @@ export class BackupSearch<T extends object> {
       `looking into ${nameOf(manifest.key)}${total === 1 ? '' : ` (backup ${number} of ${total})`}`,
     );
     try {
-      const { found, clusterId } = await this.#input.withSandbox(manifest, async (sandbox) => ({
-        found: await this.#look(sandbox),
-        clusterId: sandbox.clusterId,
+      const { found, clusterId } = await this.#input.withBackup(manifest, this.#scope, async (backup) => ({
+        found: await this.#look(backup),
+        clusterId: backup.clusterId,
       }));
       if (!('miss' in found)) return { found, manifest, clusterId };
       this.misses.set(manifest, found.miss);

@@ -1,0 +1,99 @@
+/** A backup whose contents can be read. Names and fields are those of OpenBao's API, however the backup was opened. */
+import type { RecoveredVersion, SecretLocation } from '../api/recovered.ts';
+import { Failure } from '../base/failure.ts';
+
+/** A secrets engine or an auth method, as `sys/mounts` and `sys/auth` have it. */
+export interface Mount {
+  readonly type: string;
+  readonly uuid?: string | undefined;
+  readonly options?: Readonly<Record<string, string>> | null | undefined;
+  readonly [field: string]: unknown;
+}
+
+/** One version in the metadata of a secret. Times are in RFC 3339. */
+export interface VersionState {
+  readonly created_time: string;
+  /** Empty if it is not deleted. With `delete_version_after`, this can be in the future. */
+  readonly deletion_time: string;
+  readonly destroyed: boolean;
+}
+
+/** The metadata of a secret in KV version 2, with its settings. */
+export interface Metadata {
+  readonly current_version: number;
+  readonly created_time?: string | undefined;
+  /** By their numbers. */
+  readonly versions: Readonly<Record<string, VersionState>>;
+  readonly [field: string]: unknown;
+}
+
+/** The keys and values of a secret. */
+export type Values = RecoveredVersion['data'];
+
+/** A name in a folder. One that ends in a slash is a folder. */
+export interface ListedName {
+  readonly name: string;
+  /** Present if the listing had it at no extra cost. */
+  readonly metadata?: Metadata | undefined;
+}
+
+/** Only an open namespace can be read. */
+export type NamespaceState = 'open' | 'locked' | 'sealed';
+
+/** The namespaces of a backup, and what is mounted in them. A namespace has a trailing slash; the root namespace is empty. */
+export interface MountTables {
+  /** The names of its children, each with a trailing slash. */
+  namespaces(parent: string): Promise<readonly string[]>;
+  /** @param name one of {@link namespaces} */
+  namespaceState(parent: string, name: string): Promise<NamespaceState>;
+  /** Its secrets engines or its auth methods, by their paths. */
+  mounts(namespace: string, table: 'mounts' | 'auth'): Promise<[path: string, Mount][]>;
+}
+
+/** An opened backup. A method rejects with {@link UnreadableEntry} if one secret or folder is at fault. */
+export interface OpenedBackup extends MountTables {
+  /** The cluster whose data it has. A snapshot without a manifest shows that only once it is open. */
+  readonly clusterId: string;
+  /** When it was finished. */
+  readonly time: Date;
+  /** The texts of a namespace's policies by their names, without `root`. */
+  policies(namespace: string, kind: 'acl' | 'password'): Promise<Map<string, string>>;
+  /** @param folder its name is empty, or ends in a slash */
+  list(folder: SecretLocation): Promise<readonly ListedName[]>;
+  /** The `config` of a KV engine of version 2. */
+  config(engine: SecretLocation): Promise<Readonly<Record<string, unknown>>>;
+  /** Of a secret in KV version 2; undefined if there is no such secret. */
+  metadata(secret: SecretLocation): Promise<Metadata | undefined>;
+  /** The values of a secret in KV version 1; undefined if there is no such secret. */
+  readPlain(secret: SecretLocation): Promise<Values | undefined>;
+  /** The values of a version that the secret's metadata lists and that is not destroyed. It may be deleted. */
+  readVersion(secret: SecretLocation, version: number, state: VersionState): Promise<Values>;
+}
+
+/**
+ * The secrets that will be read from a backup, so that no others have to be kept in memory. The mount tables are always available.
+ *
+ * - `secret`: all versions of the secret at a path, and the names in the folder at that path.
+ * - `folder`: the latest versions of the secret at a path and of all below it.
+ * - `everything`: all versions of all secrets, and the policies.
+ *
+ * A path is from the root namespace, without a trailing slash.
+ */
+export type Scope =
+  { readonly kind: 'secret' | 'folder'; readonly path: string } | { readonly kind: 'everything' };
+
+/** A backup lists a secret, a version or a folder, but it cannot be read. All others can. */
+export class UnreadableEntry extends Failure {
+  /** @param problem names the entry, and has none of its values */
+  constructor(problem: string, hint?: string) {
+    super('server-failed', problem, { hint });
+  }
+}
+
+/** Whether a version was deleted at the time of the backup. */
+export function wasDeleted(
+  { time }: Pick<OpenedBackup, 'time'>,
+  { deletion_time: end }: VersionState,
+): boolean {
+  return end !== '' && Date.parse(end) <= time.getTime();
+}

@@ -1,0 +1,194 @@
+/** A backup that a sandbox has opened, read through OpenBao's API. */
+import * as z from 'zod';
+import { valuesSchema } from '../../api/recovered.ts';
+import {
+  UnreadableEntry,
+  type ListedName,
+  type Metadata,
+  type Mount,
+  type MountTables,
+  type NamespaceState,
+  type OpenedBackup,
+  type Values,
+  type VersionState,
+} from '../../archive/opened-backup.ts';
+import { Failure, type FailureCode } from '../../base/failure.ts';
+import type { OpenBaoNode, RequestOptions } from '../../openbao/node.ts';
+import { apiPath, keysIn, type KvPath } from '../../recovery/kv-path.ts';
+
+/** What a request to a sandbox takes. */
+export interface SandboxLogin {
+  readonly node: Pick<OpenBaoNode, 'request'>;
+  readonly token: string;
+  readonly signal: AbortSignal;
+}
+
+/** The sandbox is our own process, and KV version 1 cannot list in pages. This fits a folder of six million UUIDs. */
+const MAX_BYTES = 256 * 2 ** 20;
+
+/** Sends a request to a sandbox. */
+export function requestSandbox(
+  { node, token, signal }: SandboxLogin,
+  method: string,
+  path: string,
+  options: RequestOptions = {},
+): Promise<unknown> {
+  return node.request(method, path, { token, signal, maxBytes: MAX_BYTES, ...options });
+}
+
+/** The namespaces and mounts of a sandbox. */
+export function sandboxTables(sandbox: SandboxLogin): MountTables {
+  return {
+    namespaces: (parent) => listKeys(sandbox, `${parent}sys/namespaces`),
+    namespaceState: (parent, name) => namespaceState(sandbox, parent, name),
+    mounts: (namespace, table) => readMounts(sandbox, namespace, table),
+  };
+}
+
+/** The contents of a sandbox. Reading a deleted version undeletes it there. */
+export function sandboxBackup(
+  sandbox: SandboxLogin,
+  { clusterId, time }: Pick<OpenedBackup, 'clusterId' | 'time'>,
+): OpenedBackup {
+  return {
+    clusterId,
+    time,
+    ...sandboxTables(sandbox),
+    policies: (namespace, kind) => readPolicies(sandbox, `${namespace}sys/policies/${kind}`),
+    list: (folder) => list(sandbox, folder).catch(asUnreadable(folder)),
+    config: async ({ namespace, mount }) =>
+      plainSchema.safeParse(await requestSandbox(sandbox, 'GET', `${namespace}${mount}config`)).data?.data ??
+      {},
+    metadata: (secret) => readMetadata(sandbox, secret).catch(asUnreadable(secret)),
+    readPlain: (secret) => readPlain(sandbox, secret).catch(asUnreadable(secret)),
+    readVersion: (secret, version, state) =>
+      readVersion(sandbox, secret, version, state).catch(asUnreadable(secret)),
+  };
+}
+
+/** A refused read, a redirect for a name with an empty segment, and a name with the segment `.` or `..`. */
+const OF_ONE_ENTRY: ReadonlySet<FailureCode> = new Set([
+  'server-failed',
+  'server-sealed',
+  'no-leader',
+  'config',
+]);
+
+/** For `catch`. The server's message is dropped: it can be the secret's value. */
+function asUnreadable({ namespace, mount, engine, name }: KvPath): (error: unknown) => never {
+  return (error) => {
+    if (!(error instanceof Failure && OF_ONE_ENTRY.has(error.code))) throw error;
+    throw new UnreadableEntry(
+      `${namespace}${mount}${name}: the sandbox lists it, but does not return it (the reason is not shown: it can be the secret's value)`,
+      engine === 1 ? 'KV version 1 responds so for a secret whose only key is "error".' : undefined,
+    );
+  };
+}
+
+async function listKeys(sandbox: SandboxLogin, path: string): Promise<readonly string[]> {
+  return keysIn(await requestSandbox(sandbox, 'LIST', path));
+}
+
+const mountSchema = z.looseObject({
+  type: z.string(),
+  uuid: z.string().optional(),
+  options: z.record(z.string(), z.string()).nullish(),
+});
+const mountsSchema = z.object({ data: z.record(z.string(), mountSchema) });
+
+async function readMounts(
+  sandbox: SandboxLogin,
+  namespace: string,
+  table: 'mounts' | 'auth',
+): Promise<[string, Mount][]> {
+  return Object.entries(
+    mountsSchema.parse(await requestSandbox(sandbox, 'GET', `${namespace}sys/${table}`)).data,
+  );
+}
+
+const namespaceSchema = z.object({ data: z.object({ locked: z.boolean().default(false) }) });
+
+async function namespaceState(sandbox: SandboxLogin, parent: string, name: string): Promise<NamespaceState> {
+  try {
+    const response = await requestSandbox(sandbox, 'GET', `${parent}sys/namespaces/${name.slice(0, -1)}`);
+    if (namespaceSchema.safeParse(response).data?.data.locked === true) return 'locked';
+    await readMounts(sandbox, parent + name, 'mounts');
+    return 'open';
+  } catch (error) {
+    if (error instanceof Failure && error.code === 'server-sealed') return 'sealed';
+    throw error;
+  }
+}
+
+const policySchema = z.object({ data: z.object({ policy: z.string() }) });
+
+async function readPolicies(sandbox: SandboxLogin, folder: string): Promise<Map<string, string>> {
+  const policies = new Map<string, string>();
+  for (const name of await listKeys(sandbox, folder)) {
+    if (name === 'root') continue;
+    const response = await requestSandbox(sandbox, 'GET', `${folder}/${name}`);
+    policies.set(name, policySchema.safeParse(response).data?.data.policy ?? '');
+  }
+  return policies;
+}
+
+const metadataSchema = z.object({
+  data: z.looseObject({
+    current_version: z.int(),
+    created_time: z.string().optional(),
+    versions: z.record(
+      z.string(),
+      z.object({
+        created_time: z.string(),
+        deletion_time: z.string().default(''),
+        destroyed: z.boolean().default(false),
+      }),
+    ),
+  }),
+});
+
+async function readMetadata(sandbox: SandboxLogin, secret: KvPath): Promise<Metadata | undefined> {
+  const response = await requestSandbox(sandbox, 'GET', apiPath(secret, 'metadata'));
+  return response === undefined ? undefined : metadataSchema.parse(response).data;
+}
+
+const detailsSchema = z.object({ data: z.object({ key_info: valuesSchema }) });
+
+/** OpenBao lists a folder with its metadata in one request. Vault and KV version 1 have no such request. */
+async function list(sandbox: SandboxLogin, folder: KvPath): Promise<ListedName[]> {
+  const response =
+    folder.engine === 2
+      ? await requestSandbox(sandbox, 'LIST', apiPath(folder, 'detailed-metadata')).catch(() => undefined)
+      : undefined;
+  const details = detailsSchema.safeParse(response).data?.data.key_info;
+  if (details === undefined)
+    return (await listKeys(sandbox, apiPath(folder, 'metadata'))).map((name) => ({ name }));
+  return keysIn(response).map((name) => ({
+    name,
+    metadata: metadataSchema.safeParse({ data: details[name] }).data?.data,
+  }));
+}
+
+const plainSchema = z.object({ data: valuesSchema });
+const versionedSchema = z.object({ data: plainSchema });
+
+async function readPlain(sandbox: SandboxLogin, secret: KvPath): Promise<Values | undefined> {
+  const response = await requestSandbox(sandbox, 'GET', apiPath(secret, 'data'), { exact: true });
+  return plainSchema.safeParse(response).data?.data;
+}
+
+async function readVersion(
+  sandbox: SandboxLogin,
+  secret: KvPath,
+  version: number,
+  state: VersionState,
+): Promise<Values> {
+  // The sandbox runs on today's clock, so it also hides versions that expired after the backup.
+  if (state.deletion_time !== '')
+    await requestSandbox(sandbox, 'POST', apiPath(secret, 'undelete'), { body: { versions: [version] } });
+  const options = { exact: true, query: { version: String(version) } };
+  const response = await requestSandbox(sandbox, 'GET', apiPath(secret, 'data'), options);
+  const values = versionedSchema.safeParse(response).data?.data.data;
+  if (values === undefined) throw new Failure('server-failed', `version ${version} has no values`);
+  return values;
+}
