@@ -43,14 +43,14 @@ export class ArchiveVerifier {
   #bytes = 0;
   #failure: Failure | undefined;
 
-  /** @param listener gets the files as well, each piece after it was verified as far as that can be done by then */
+  /** @param listener gets the files as well, each piece after it was verified as far as that can be done by then. It must not change them. */
   constructor(listener?: TarListener, { isSavedFile }: Strictness = {}) {
     const tolerate = isSavedFile ? (description: string) => void this.#tolerated.add(description) : undefined;
     const tar = new TarReader(
       listener === undefined ? this.#contents : both(this.#contents, listener),
       tolerate,
     );
-    this.#gzip = new GzipReader((bytes) => tar.write(bytes), { inPlace: listener === undefined, tolerate });
+    this.#gzip = new GzipReader((bytes) => tar.write(bytes), { tolerate });
   }
 
   /** Takes the next bytes; resolves when the chunk may be reused and the next one can follow. */

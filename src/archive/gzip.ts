@@ -21,12 +21,12 @@ export class GzipReader {
   #length = 0;
 
   /**
-   * @param sink gets the unpacked bytes, which are valid only until it returns
-   * @param options `inPlace`: the sink changes no bytes, so it may get those of the input, which is faster
+   * @param sink gets the unpacked bytes, which are valid only until it returns. They may be those of the input.
+   * @param options without `inPlace`, zlib also reads the stored blocks, which is slower
    */
   constructor(
     sink: (bytes: Buffer) => void,
-    { inPlace, tolerate }: { readonly inPlace: boolean; readonly tolerate?: Tolerate | undefined },
+    { inPlace = true, tolerate }: { readonly inPlace?: boolean; readonly tolerate?: Tolerate | undefined },
   ) {
     this.#tolerate = tolerate;
     this.#sink = sink;

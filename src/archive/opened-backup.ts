@@ -93,7 +93,7 @@ export class UnreadableEntry extends Failure {
 /** Whether a version was deleted at the time of the backup. */
 export function wasDeleted(
   { time }: Pick<OpenedBackup, 'time'>,
-  { deletion_time: end }: VersionState,
+  { deletion_time: end }: Pick<VersionState, 'deletion_time'>,
 ): boolean {
   return end !== '' && Date.parse(end) <= time.getTime();
 }

@@ -33,6 +33,37 @@ export function bytesField(message: Buffer, wanted: number): Buffer {
   return Buffer.alloc(0);
 }
 
+/** One field of a message: a varint as a signed number, or the bytes of any other type. */
+export interface Field {
+  readonly number: number;
+  readonly value: number | Buffer;
+}
+
+/** All fields of a message; undefined if it is malformed. */
+export function fieldsOf(message: Buffer): Field[] | undefined {
+  const fields: Field[] = [];
+  for (let at = 0; at < message.length;) {
+    const tag = varintAt(message, at);
+    if (tag === undefined) return undefined;
+    const { start, end } = valueAt(message, tag);
+    if (end > message.length) return undefined;
+    const value = tag.value % 8 === VARINT ? signedAt(message, tag.end) : message.subarray(start, end);
+    fields.push({ number: Math.floor(tag.value / 8), value });
+    at = end;
+  }
+  return fields;
+}
+
+/** A negative number is stored as its complement in 64 bits, which a sum of doubles would round. */
+function signedAt(bytes: Buffer, start: number): number {
+  const { value = 0, end = start } = varintAt(bytes, start) ?? {};
+  if (end - start < MAX_VARINT_BYTES) return value;
+  const unsigned = bytes
+    .subarray(start, end)
+    .reduceRight((sum, byte) => (sum << 7n) | BigInt(byte % 128), 0n);
+  return Number(BigInt.asIntN(64, unsigned));
+}
+
 /** Where the value after a tag is. It ends at `Infinity` if it is malformed. */
 function valueAt(message: Buffer, tag: Varint): { readonly start: number; readonly end: number } {
   const type = tag.value % 8;

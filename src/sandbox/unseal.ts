@@ -1,5 +1,6 @@
 import { OTHER_KEYS_HINT, type UnsealKeys } from '../api/unseal-keys.ts';
 import { asFailure, Failure } from '../base/failure.ts';
+import { subsets } from '../base/subsets.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
 import { words, flag } from '../base/words.ts';
 
@@ -40,11 +41,4 @@ function isWrongKey(error: unknown): boolean {
   return /invalid key|message authentication failed|failed to (decrypt|compute)/i.test(
     asFailure(error).message,
   );
-}
-
-/** All subsets of a size. Those that need only the first items come first. */
-function* subsets<T>(items: readonly T[], size: number): Generator<T[]> {
-  for (const [at, last] of items.entries()) {
-    for (const rest of size === 1 ? [[]] : subsets(items.slice(0, at), size - 1)) yield [...rest, last];
-  }
 }

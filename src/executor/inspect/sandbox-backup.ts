@@ -127,7 +127,8 @@ async function readPolicies(sandbox: SandboxLogin, folder: string): Promise<Map<
   for (const name of await listKeys(sandbox, folder)) {
     if (name === 'root') continue;
     const response = await requestSandbox(sandbox, 'GET', `${folder}/${name}`);
-    policies.set(name, policySchema.safeParse(response).data?.data.policy ?? '');
+    // OpenBao still lists a policy that has expired.
+    if (response !== undefined) policies.set(name, policySchema.parse(response).data.policy);
   }
   return policies;
 }

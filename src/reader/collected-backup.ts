@@ -1,0 +1,191 @@
+import type { SecretLocation } from '../api/recovered.ts';
+import {
+  UnreadableEntry,
+  type ListedName,
+  type Metadata,
+  type Mount,
+  type NamespaceState,
+  type OpenedBackup,
+  type Values,
+} from '../archive/opened-backup.ts';
+import { Failure } from '../base/failure.ts';
+import type { Collector, KvEngine } from './collector.ts';
+import { UnknownLayout } from './failures.ts';
+import { foldersOf } from './kv/folders.ts';
+import { PlainEngine } from './kv/plain-engine.ts';
+import { VersionedEngine } from './kv/versioned-engine.ts';
+import type { ChildNamespace, NamespaceStorage } from './namespace-storage.ts';
+import { asAuditDevice, asMount, type AuditDevice } from './tables.ts';
+
+/** A backup that the reader has opened: what a {@link Collector} has kept of a whole snapshot, decrypted on demand. */
+export class CollectedBackup implements OpenedBackup {
+  readonly clusterId: string;
+  readonly time: Date;
+  readonly #collector: Collector;
+  /** By the paths of the engines, from the root namespace. */
+  readonly #engines = new Map<string, KvEngine>();
+  readonly #folders = new Map<KvEngine, ReadonlyMap<string, ReadonlySet<string>>>();
+  #children: ReadonlyMap<string, ChildNamespace> | undefined;
+
+  /** @throws {Failure} {@link UnknownLayout} or `snapshot-unproven`, as each method may */
+  constructor(collector: Collector, time: Date) {
+    this.#collector = collector;
+    this.time = time;
+    this.clusterId = this.#storage('').clusterId();
+  }
+
+  /** See {@link OpenedBackup}. */
+  namespaces(parent: string): Promise<string[]> {
+    return Promise.try(() =>
+      [...this.#allChildren().keys()]
+        .filter((path) => path.startsWith(parent) && path.indexOf('/', parent.length) === path.length - 1)
+        .map((path) => path.slice(parent.length))
+        .sort(),
+    );
+  }
+
+  /** See {@link OpenedBackup}. */
+  namespaceState(parent: string, name: string): Promise<NamespaceState> {
+    return Promise.try(() => {
+      const child = this.#child(parent + name);
+      if (child.tainted) throw new UnknownLayout('has a namespace that was being deleted');
+      if (child.unlock_key !== '') return 'locked';
+      return this.#storage(child.path).hasOwnSeal ? 'sealed' : 'open';
+    });
+  }
+
+  /** See {@link OpenedBackup}. */
+  mounts(namespace: string, table: 'mounts' | 'auth'): Promise<[string, Mount][]> {
+    return Promise.try(() =>
+      this.#storage(namespace)
+        .table(table)
+        .map((mount): [string, Mount] => [mount.path, asMount(mount, table)]),
+    );
+  }
+
+  /** The audit devices by their paths. A sandbox has none, so only the reader shows them. */
+  auditDevices(): Promise<[string, AuditDevice][]> {
+    return Promise.try(() =>
+      this.#storage('')
+        .table('audit')
+        .map((device): [string, AuditDevice] => [device.path, asAuditDevice(device)]),
+    );
+  }
+
+  /** See {@link OpenedBackup}. */
+  policies(namespace: string, kind: 'acl' | 'password'): Promise<Map<string, string>> {
+    return Promise.try(() => {
+      if (!this.#collector.hasPolicies) throw outsideScope('a policy');
+      return this.#storage(namespace).policies(kind, this.time);
+    });
+  }
+
+  /** See {@link OpenedBackup}. */
+  list(folder: SecretLocation): Promise<ListedName[]> {
+    return Promise.try(() => {
+      const engine = this.#engine(folder);
+      if (!engine.input.selection.covers(folder.name)) throw outsideScope('a folder');
+      const folders = this.#folders.get(engine) ?? foldersOf(engine.secrets.keys());
+      this.#folders.set(engine, folders);
+      return [...(folders.get(folder.name) ?? [])].sort().map((name) => ({ name }));
+    });
+  }
+
+  /** See {@link OpenedBackup}. */
+  config(engine: SecretLocation): Promise<Record<string, unknown>> {
+    return Promise.try(() => this.#engineOfKind(engine, VersionedEngine).config());
+  }
+
+  /** See {@link OpenedBackup}. */
+  metadata(secret: SecretLocation): Promise<Metadata | undefined> {
+    return Promise.try(() => {
+      const engine = this.#engineOfKind(secret, VersionedEngine);
+      if (!engine.input.selection.covers(secret.name)) throw outsideScope('a secret');
+      if (!engine.secrets.has(secret.name)) return undefined;
+      return engine.metadata(secret.name) ?? unreadable(engine, secret, 'its metadata is damaged');
+    });
+  }
+
+  /** See {@link OpenedBackup}. */
+  readPlain(secret: SecretLocation): Promise<Values | undefined> {
+    return Promise.try(() => {
+      const engine = this.#engineOfKind(secret, PlainEngine);
+      if (!engine.input.selection.needsValues(secret.name)) throw outsideScope('a secret');
+      if (!engine.secrets.has(secret.name)) return undefined;
+      return engine.read(secret.name) ?? unreadable(engine, secret, 'its values are damaged');
+    });
+  }
+
+  /** See {@link OpenedBackup}. */
+  readVersion(secret: SecretLocation, version: number): Promise<Values> {
+    return Promise.try(() => {
+      const engine = this.#engineOfKind(secret, VersionedEngine);
+      if (!engine.covers(secret.name, version)) throw outsideScope('a version');
+      const problem = `the values of version ${version} are missing or damaged`;
+      return engine.read(secret.name, version) ?? unreadable(engine, secret, problem);
+    });
+  }
+
+  #storage(namespace: string): NamespaceStorage {
+    return this.#collector.storage(namespace === '' ? '' : prefixOf(this.#child(namespace)));
+  }
+
+  #child(path: string): ChildNamespace {
+    const child = this.#allChildren().get(path);
+    if (child === undefined) throw outsideScope('a namespace');
+    return child;
+  }
+
+  /** All namespaces by their paths, as far as no seal of their own hides them. */
+  #allChildren(): ReadonlyMap<string, ChildNamespace> {
+    if (this.#children !== undefined) return this.#children;
+    const children = new Map<string, ChildNamespace>();
+    const reached = new Set([this.#collector.storage('')]);
+    for (const parent of reached) {
+      for (const child of parent.hasOwnSeal ? [] : parent.children()) {
+        children.set(child.path, child);
+        reached.add(this.#collector.storage(prefixOf(child)));
+      }
+    }
+    if (this.#collector.namespaces.values().some((each) => !reached.has(each) && each.hasReadableTables))
+      throw new UnknownLayout('has a namespace that its parent does not list');
+    this.#children = children;
+    return children;
+  }
+
+  #engine({ namespace, mount: path }: SecretLocation): KvEngine {
+    const known = this.#engines.get(namespace + path);
+    if (known !== undefined) return known;
+    const storage = this.#storage(namespace);
+    const mount = storage.table('mounts').find((each) => each.path === path);
+    const engine = (mount && this.#collector.engineOf(storage, mount)) ?? outsideScope('a KV engine');
+    if (engine instanceof Failure) throw engine;
+    this.#engines.set(namespace + path, engine);
+    return engine;
+  }
+
+  #engineOfKind<T extends KvEngine>(location: SecretLocation, kind: new (...input: never[]) => T): T {
+    const engine = this.#engine(location);
+    if (!(engine instanceof kind) || engine.input.selection.roots.length === 0)
+      throw outsideScope('a KV engine');
+    return engine;
+  }
+}
+
+function prefixOf({ uuid }: ChildNamespace): string {
+  return `namespaces/${uuid}/`;
+}
+
+/** What was not collected must not pass for missing. */
+function outsideScope(what: string): Failure {
+  return new Failure(
+    'internal',
+    `${what} was requested that is outside the scope in which the backup was opened`,
+  );
+}
+
+function unreadable({ input }: KvEngine, { namespace, mount, name }: SecretLocation, problem: string): never {
+  // Vault Enterprise encrypts the entries of such an engine a second time, with its seal.
+  if (input.mount.seal_wrap) throw new UnknownLayout('has an entry that may be encrypted by the seal');
+  throw new UnreadableEntry(`${namespace}${mount}${name}: ${problem}`);
+}

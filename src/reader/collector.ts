@@ -1,0 +1,161 @@
+import { engineOf, isKv } from '../api/kv-engine.ts';
+import type { Scope } from '../archive/opened-backup.ts';
+import { asFailure, Failure } from '../base/failure.ts';
+import type { StreamEnd } from './entry-stream.ts';
+import { malformedSnapshot, UnknownLayout, WrongKey } from './failures.ts';
+import { Keyring, unseal, type Keys } from './keys.ts';
+import { PlainEngine } from './kv/plain-engine.ts';
+import { Selection, type LatestScope } from './kv/selection.ts';
+import { VersionedEngine } from './kv/versioned-engine.ts';
+import { isCoreEntry, isPolicy, NamespaceStorage } from './namespace-storage.ts';
+import type { StoredMount } from './tables.ts';
+
+/** A KV engine of either version. */
+export type KvEngine = PlainEngine | VersionedEngine;
+
+/** What a scope may keep in memory. A sandbox reads more, since it has the data on disk. */
+const MAX_HELD_MIB = 1_024;
+/** The beginning of a key: its namespace unless that is the root, and its secrets engine if it has one. */
+const PLACE = /^(namespaces\/[^/]+\/)?(?:logical\/([^/]+)\/)?/;
+
+/** Keeps those entries of a snapshot that a scope needs. A fault of one engine or namespace matters only if that is read later. */
+export class Collector {
+  /** By the beginnings of their keys. */
+  readonly namespaces = new Map<string, NamespaceStorage>();
+  readonly #scope: Scope | LatestScope;
+  readonly #keys: Keys;
+  /** The KV engines of the scope, by the beginnings of their keys. */
+  readonly #engines = new Map<string, KvEngine | Failure>();
+  /** The secrets engines of the namespace that is being read, by their UUIDs. */
+  #mounts: { readonly of: NamespaceStorage; readonly byId: ReadonlyMap<string, StoredMount> } | undefined;
+  /** The beginning of the last key, if that belongs to a secrets engine; and that engine, if the scope needs it. */
+  #prefix: string | undefined;
+  #engine: KvEngine | undefined;
+  #keyring: Keyring | undefined;
+  #held = 0;
+
+  constructor(scope: Scope | LatestScope, keys: Keys) {
+    this.#scope = scope;
+    this.#keys = keys;
+  }
+
+  /** Whether the scope has the policies. */
+  get hasPolicies(): boolean {
+    return !('path' in this.#scope);
+  }
+
+  /** Takes the next entry. */
+  add(key: string, value: Buffer): void {
+    const engine = this.engineAt(key);
+    if (engine !== undefined) this.guarded(engine, () => engine.add(key, value));
+    else if (this.#prefix === undefined || !key.startsWith(this.#prefix)) this.#addToNamespace(key, value);
+  }
+
+  /** The KV engine that the next entry belongs to, if the scope needs it and it has no fault. */
+  engineAt(key: string): KvEngine | undefined {
+    if (this.#prefix !== undefined && key.startsWith(this.#prefix)) return this.#engine;
+    const [prefix = '', namespace = '', id] = PLACE.exec(key) ?? [];
+    if (id === undefined) return undefined;
+    this.#prefix = prefix;
+    this.#engine = this.#neededEngine(this.storage(namespace), id);
+    return this.#engine;
+  }
+
+  /** Runs work on an engine. If that fails, it gives up the engine, and returns undefined. */
+  guarded<T>(engine: KvEngine, work: () => T): T | undefined {
+    try {
+      return work();
+    } catch (error) {
+      this.#engines.set(engine.input.prefix, asFailure(error));
+      this.#engine = undefined;
+      return undefined;
+    }
+  }
+
+  /** What was collected of a mount, or why it cannot be read; undefined if it is no KV engine. */
+  engineOf(storage: NamespaceStorage, mount: StoredMount): KvEngine | Failure | undefined {
+    if (!isKv(mount)) return undefined;
+    const prefix = `${storage.prefix}logical/${mount.uuid}/`;
+    const engine = this.#engines.get(prefix) ?? this.#newEngine(prefix, mount, storage.prefix !== '');
+    this.#engines.set(prefix, engine);
+    return engine;
+  }
+
+  /** The tables of the namespace whose keys have a beginning. */
+  storage(prefix: string): NamespaceStorage {
+    const storage = this.namespaces.get(prefix) ?? new NamespaceStorage(prefix, () => this.#requireKeyring());
+    this.namespaces.set(prefix, storage);
+    return storage;
+  }
+
+  /**
+   * Checks what only the whole snapshot shows.
+   * @throws {Failure} {@link WrongKey}, {@link UnknownLayout}, or `snapshot-unproven`
+   */
+  end({ archive, sums }: StreamEnd): void {
+    this.#keyring ??= Keyring.open(this.storage('').entries, this.#keys);
+    if (this.#keyring === undefined) throw new WrongKey(archive);
+    // Another key proves nothing: after a forced restore, a server signs with the key that it had before.
+    const signed = (this.#keys.sealKeys ?? []).flatMap((key) => unseal(sums.sealed, key) ?? []);
+    if (signed.some((list) => linesOf(list) !== linesOf(sums.plain)))
+      throw malformedSnapshot('was changed: its checksums are not those that the seal has signed');
+    // The identity store always has some.
+    if (this.#prefix === undefined)
+      throw new UnknownLayout('has no data of secrets engines where it is expected');
+  }
+
+  #addToNamespace(key: string, value: Buffer): void {
+    const [, namespace = ''] = PLACE.exec(key) ?? [];
+    const relative = key.slice(namespace.length);
+    if (isCoreEntry(relative) || (this.hasPolicies && isPolicy(relative)))
+      this.storage(namespace).entries.set(relative, this.#hold(value));
+  }
+
+  #neededEngine(storage: NamespaceStorage, id: string): KvEngine | undefined {
+    const mount = this.#mountsOf(storage).get(id);
+    const engine = mount && this.engineOf(storage, mount);
+    return engine instanceof Failure || engine?.input.selection.roots.length === 0 ? undefined : engine;
+  }
+
+  /** Nothing is collected of a namespace whose table cannot be read. Reading it later fails for the same reason. */
+  #mountsOf(storage: NamespaceStorage): ReadonlyMap<string, StoredMount> {
+    if (this.#mounts?.of !== storage) {
+      let mounts: StoredMount[] = [];
+      try {
+        mounts = storage.table('mounts');
+      } catch (error) {
+        if (!(error instanceof Failure)) throw error;
+      }
+      this.#mounts = { of: storage, byId: new Map(mounts.map((mount) => [mount.uuid, mount])) };
+    }
+    return this.#mounts.byId;
+  }
+
+  #newEngine(prefix: string, mount: StoredMount, isInChild: boolean): KvEngine | Failure {
+    if (mount.tainted) return new UnknownLayout('has a KV engine that was being disabled or moved');
+    if (!['', '1', '2'].includes(mount.options?.version ?? ''))
+      return new UnknownLayout('has a KV engine of an unknown version');
+    const selection = new Selection(this.#scope, mount.path, isInChild);
+    const hold = (bytes: Buffer): Buffer => this.#hold(bytes);
+    const input = { prefix, mount, selection, keyring: this.#requireKeyring(), hold };
+    return engineOf(mount) === 2 ? new VersionedEngine(input) : new PlainEngine(input);
+  }
+
+  #requireKeyring(): Keyring {
+    this.#keyring ??= Keyring.open(this.storage('').entries, this.#keys);
+    if (this.#keyring === undefined) throw new Failure('internal', 'the snapshot is read without its keys');
+    return this.#keyring;
+  }
+
+  #hold(bytes: Buffer): Buffer {
+    this.#held += bytes.length;
+    if (this.#held > MAX_HELD_MIB * 2 ** 20)
+      throw new UnknownLayout(`has more than ${MAX_HELD_MIB} MiB that would have to be kept in memory`);
+    return Buffer.from(bytes);
+  }
+}
+
+/** A server writes the lines of each list of checksums in a random order. */
+function linesOf(sums: Buffer): string {
+  return sums.toString('latin1').split('\n').sort().join('\n');
+}

@@ -1,0 +1,74 @@
+import { ArchiveVerifier, type VerifiedArchive } from '../archive/archive.ts';
+import { borrow } from '../base/borrow.ts';
+import { asFailure, type Failure } from '../base/failure.ts';
+import { EntrySplitter, type OnEntry } from './entry-splitter.ts';
+
+/** A snapshot that was read to its end. */
+export interface StreamEnd {
+  readonly archive: VerifiedArchive;
+  /** The files `SHA256SUMS` and `SHA256SUMS.sealed`. */
+  readonly sums: { readonly plain: Buffer; readonly sealed: Buffer };
+}
+
+/** Verifies a snapshot, and passes on its entries meanwhile. They prove nothing before {@link advance} has returned the end. */
+export class EntryStream implements AsyncDisposable {
+  readonly #chunks: AsyncIterator<Buffer>;
+  readonly #verifier: ArchiveVerifier;
+  readonly #smallFiles = new Map<string, Buffer>();
+  #file = '';
+  #splitter: EntrySplitter | undefined;
+  /** It waits for the end, so that a damaged snapshot is called damaged, whatever the damage looked like. */
+  #failure: Failure | undefined;
+
+  constructor(chunks: AsyncIterable<Buffer>, onEntry: OnEntry) {
+    this.#chunks = borrow(chunks)[Symbol.asyncIterator]();
+    const begin = (name: string, bytes: number): void => {
+      this.#file = name;
+      if (name === 'state.bin') this.#splitter = new EntrySplitter(bytes, onEntry);
+    };
+    // A backup with a manifest is compared with that afterwards, to the byte.
+    this.#verifier = new ArchiveVerifier(
+      { begin, data: (bytes) => this.#take(bytes), end: () => undefined },
+      { isSavedFile: true },
+    );
+  }
+
+  /**
+   * Reads one chunk.
+   * @returns undefined until the snapshot has ended
+   * @throws {Failure} `snapshot-unproven`, that of the chunks, or at the end the first one of splitting and of `onEntry`
+   */
+  async advance(): Promise<StreamEnd | undefined> {
+    const next = await this.#chunks.next();
+    if (next.done !== true) {
+      await this.#verifier.write(next.value);
+      return undefined;
+    }
+    const archive = await this.#verifier.end();
+    if (this.#failure !== undefined) throw this.#failure;
+    return { archive, sums: { plain: this.#small('SHA256SUMS'), sealed: this.#small('SHA256SUMS.sealed') } };
+  }
+
+  /** Ends the reading. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#verifier.destroy();
+    await this.#chunks.return?.();
+  }
+
+  #take(bytes: Buffer): void {
+    if (this.#file !== 'state.bin') {
+      this.#smallFiles.set(this.#file, Buffer.concat([this.#small(this.#file), bytes]));
+      return;
+    }
+    try {
+      this.#splitter?.write(bytes);
+    } catch (error) {
+      this.#failure = asFailure(error);
+      this.#splitter = undefined;
+    }
+  }
+
+  #small(name: string): Buffer {
+    return this.#smallFiles.get(name) ?? Buffer.alloc(0);
+  }
+}

@@ -1,0 +1,111 @@
+/** From the seal to an entry: the seal key decrypts the root key, that decrypts the keyring, and its keys decrypt all other entries. */
+import { createSecretKey, type KeyObject } from 'node:crypto';
+import * as z from 'zod';
+import { bytesField } from '../archive/protobuf.ts';
+import { parseJson } from '../base/json.ts';
+import { UnknownLayout } from './failures.ts';
+import { decrypt, KEY_BYTES } from './gcm.ts';
+
+/** The entry with the root key, encrypted by the seal. */
+export const STORED_ROOT_KEY = 'core/hsm/barrier-unseal-keys';
+/** The entry with the keyring, encrypted by the root key. */
+export const KEYRING = 'core/keyring';
+
+/** What may open a snapshot. All are tried. */
+export interface Keys {
+  /** Keys of a static seal, or the combined shares of a Shamir seal. */
+  readonly sealKeys?: readonly Buffer[] | undefined;
+  readonly rootKeys?: readonly Buffer[] | undefined;
+}
+
+/** Field numbers in `BlobInfo` of go-kms-wrapping. A Shamir seal has no nonce there, but at the start of the ciphertext. */
+const [CIPHERTEXT, NONCE] = [1, 2];
+/** An encrypted entry begins with the term of its key in four bytes, and the version of its format in one. */
+const [VERSION_AT, HEADER_BYTES] = [4, 5];
+/** Version 2 binds a value to the key of its entry. */
+const [UNBOUND, BOUND] = [1, 2];
+
+const keySchema = z.base64().transform((text) => Buffer.from(text, 'base64'));
+/** An AES-256 key as Go writes it into JSON. */
+export const aesKeySchema = keySchema.refine(({ length }) => length === KEY_BYTES);
+const keyringSchema = z.object({ Keys: z.array(z.object({ Term: z.int(), Value: aesKeySchema })) });
+
+/** Decrypts what a static or Shamir seal has encrypted; undefined if it was another key. */
+export function unseal(blob: Buffer, sealKey: Buffer): Buffer | undefined {
+  return decrypt(sealKey, Buffer.concat([bytesField(blob, NONCE), bytesField(blob, CIPHERTEXT)]));
+}
+
+/**
+ * The root key; undefined if this is not the seal key that encrypts it.
+ * @param stored the value of {@link STORED_ROOT_KEY}
+ */
+export function decryptRootKey(stored: Buffer, sealKey: Buffer): Buffer | undefined {
+  const json = unseal(stored, sealKey)?.toString();
+  return json === undefined ? undefined : z.array(keySchema).safeParse(parseJson(json)).data?.[0];
+}
+
+/**
+ * Whether this is the root key of a snapshot.
+ * @param keyring the value of {@link KEYRING}
+ */
+export function opensKeyring(keyring: Buffer, rootKey: Buffer): boolean {
+  return decryptEntry(rootKey, KEYRING, keyring) !== undefined;
+}
+
+function decryptEntry(secret: Buffer | KeyObject, key: string, value: Buffer): Buffer | undefined {
+  const associatedData = value[VERSION_AT] === UNBOUND ? undefined : Buffer.from(key, 'latin1');
+  return decrypt(secret, value.subarray(HEADER_BYTES), associatedData);
+}
+
+function requireKnownVersion(value: Buffer): void {
+  if (value[VERSION_AT] !== BOUND && value[VERSION_AT] !== UNBOUND)
+    throw new UnknownLayout('has an entry that is encrypted in an unknown way');
+}
+
+/** All keys that a cluster has ever encrypted its entries with, by their terms. */
+export class Keyring {
+  readonly #byTerm: ReadonlyMap<number, KeyObject>;
+
+  private constructor(byTerm: ReadonlyMap<number, KeyObject>) {
+    this.#byTerm = byTerm;
+  }
+
+  /**
+   * Decrypts the keyring of a snapshot.
+   * @param entries has {@link STORED_ROOT_KEY} and {@link KEYRING}
+   * @returns undefined if the keys are wrong
+   * @throws {UnknownLayout}
+   */
+  static open(
+    entries: ReadonlyMap<string, Buffer>,
+    { sealKeys = [], rootKeys = [] }: Keys,
+  ): Keyring | undefined {
+    const [stored, keyring] = [entries.get(STORED_ROOT_KEY), entries.get(KEYRING)];
+    if (keyring === undefined) throw new UnknownLayout('has no keyring where it is expected');
+    requireKnownVersion(keyring);
+    const unsealed = sealKeys.flatMap((key) => (stored && decryptRootKey(stored, key)) ?? []);
+    const [json] = [...rootKeys, ...unsealed].flatMap((key) => decryptEntry(key, KEYRING, keyring) ?? []);
+    if (json === undefined) {
+      if (stored === undefined)
+        throw new UnknownLayout('has no stored root key, like the data of an old Vault');
+      if (unsealed.length > 0)
+        throw new UnknownLayout('has a keyring that its own root key does not decrypt');
+      return undefined;
+    }
+    const keys = keyringSchema.safeParse(parseJson(json.toString())).data?.Keys;
+    if (keys === undefined) throw new UnknownLayout('has a keyring of an unknown format');
+    return new Keyring(new Map(keys.map(({ Term, Value }) => [Term, createSecretKey(Value)])));
+  }
+
+  /**
+   * Decrypts the value of an entry.
+   * @returns undefined if it is damaged, or of another keyring
+   * @throws {UnknownLayout}
+   */
+  decrypt(key: string, value: Buffer): Buffer | undefined {
+    const secret = value.length > HEADER_BYTES ? this.#byTerm.get(value.readUInt32BE(0)) : undefined;
+    if (secret === undefined) return undefined;
+    requireKnownVersion(value);
+    return decryptEntry(secret, key, value);
+  }
+}

@@ -1,0 +1,38 @@
+import type { Values } from '../../archive/opened-backup.ts';
+import { nameIn } from '../namespace-storage.ts';
+import { valuesIn, type EngineInput } from './engine.ts';
+import { isBelowAny } from './selection.ts';
+
+/** What a scope needs of a KV engine of version 1. The key of an entry is the name of a secret, and its value is the JSON. */
+export class PlainEngine {
+  readonly input: EngineInput;
+  /** The encrypted values by the secrets' names; undefined where only the name is needed. */
+  readonly secrets = new Map<string, Buffer | undefined>();
+  /** The roots of the selection, as they stand in keys. */
+  readonly #roots: readonly string[];
+
+  constructor(input: EngineInput) {
+    this.input = input;
+    this.#roots = input.selection.roots.map(asKey);
+  }
+
+  /** Takes one of its entries. */
+  add(key: string, value: Buffer): void {
+    const { prefix, selection, hold } = this.input;
+    const path = key.slice(prefix.length);
+    if (!isBelowAny(path, this.#roots)) return;
+    const name = nameIn(path);
+    this.secrets.set(name, selection.needsValues(name) ? hold(value) : undefined);
+  }
+
+  /** The values of one of its {@link secrets}; undefined if they cannot be read. */
+  read(name: string): Values | undefined {
+    const { prefix, keyring } = this.input;
+    const value = this.secrets.get(name);
+    return valuesIn(value && keyring.decrypt(prefix + asKey(name), value));
+  }
+}
+
+function asKey(name: string): string {
+  return Buffer.from(name).toString('latin1');
+}

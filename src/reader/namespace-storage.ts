@@ -1,0 +1,152 @@
+import { gunzipSync } from 'node:zlib';
+import * as z from 'zod';
+import { parseJson } from '../base/json.ts';
+import { malformedSnapshot, UnknownLayout } from './failures.ts';
+import type { Keyring } from './keys.ts';
+import { tableEntrySchema, type StoredMount, type Table } from './tables.ts';
+
+/** Vault's table of 14,000 engines, the most that it stores by default, unpacks to a quarter of this. */
+const MAX_UNPACKED_MIB = 32;
+/** The first byte of an entry that is compressed with gzip. */
+const GZIP = 0x47;
+
+/** The entries below `core/` that say what a namespace has, and how it is encrypted. */
+const CORE =
+  /^core\/(?:(?:(?:local-)?(?:mounts|auth|audit)|namespaces)(?:\/|$)|(?:cluster\/local\/info|seal-config|keyring|hsm\/barrier-unseal-keys)$)/;
+const POLICY_FOLDERS = { acl: 'sys/policy/', password: 'sys/password_policy/' } as const;
+
+const clusterSchema = z.object({ id: z.string() });
+const childSchema = z.object({
+  uuid: z.string().min(1),
+  /** From the root namespace. */
+  path: z.string().endsWith('/'),
+  tainted: z.boolean().default(false),
+  unlock_key: z.string().default(''),
+});
+const aclPolicySchema = z.object({ Raw: z.string(), Expiration: z.string().optional() });
+const passwordPolicySchema = z.object({ policy: z.string() });
+
+/** What a namespace stores about one of its children. */
+export type ChildNamespace = z.output<typeof childSchema>;
+
+/** Whether an entry belongs to a namespace's tables or keys. @param key relative to the namespace */
+export function isCoreEntry(key: string): boolean {
+  return CORE.test(key);
+}
+
+/** Whether an entry is a policy. @param key relative to the namespace */
+export function isPolicy(key: string): boolean {
+  return key.startsWith(POLICY_FOLDERS.acl) || key.startsWith(POLICY_FOLDERS.password);
+}
+
+/** The text that a part of an entry's key stands for. */
+export function nameIn(key: string): string {
+  return Buffer.from(key, 'latin1').toString();
+}
+
+/** The tables and policies of one namespace. Some sort before the keys that decrypt them, so all are held as they are stored. */
+export class NamespaceStorage {
+  /** By their keys, relative to the namespace. */
+  readonly entries = new Map<string, Buffer>();
+  /** The beginning of all its keys; empty for the root namespace. */
+  readonly prefix: string;
+  readonly #keyring: () => Keyring;
+
+  constructor(prefix: string, keyring: () => Keyring) {
+    this.prefix = prefix;
+    this.#keyring = keyring;
+  }
+
+  /** Whether a child namespace has a seal, and so a keyring, of its own. */
+  get hasOwnSeal(): boolean {
+    return this.prefix !== '' && this.entries.has('core/seal-config');
+  }
+
+  /** Whether it has tables that the keyring of the root namespace decrypts. Below a namespace with its own seal, none has. */
+  get hasReadableTables(): boolean {
+    return this.#below('core/mounts').some(
+      ([key, value]) => this.#keyring().decrypt(this.prefix + key, value) !== undefined,
+    );
+  }
+
+  /** The ID of the cluster, which the root namespace stores. */
+  clusterId(): string {
+    const [info] = this.#parseAll('core/cluster/local/info', clusterSchema, 'a cluster ID');
+    if (info === undefined) throw new UnknownLayout('has no cluster ID where it is expected');
+    return info.id;
+  }
+
+  /** The namespaces directly below this one. */
+  children(): ChildNamespace[] {
+    return this.#parseAll('core/namespaces', childSchema, 'a namespace');
+  }
+
+  /** The entries of a table and of its local twin. */
+  table(table: Table): StoredMount[] {
+    const mounts = [`core/${table}`, `core/local-${table}`]
+      .flatMap((name) => this.#parseAll(name, tableEntrySchema, `a table of ${table}`))
+      .flat();
+    if (this.prefix === '' && mounts.some(({ namespace_id: id }) => id !== '' && id !== 'root'))
+      throw new UnknownLayout('has the namespaces of Vault Enterprise');
+    if (new Set(mounts.map(({ path }) => path)).size < mounts.length)
+      throw new UnknownLayout(`has a path twice in a table of ${table}`);
+    // Every namespace has these, so without them its table is somewhere else.
+    const builtIn = { mounts: 'sys/', auth: 'token/', audit: undefined }[table];
+    if (builtIn !== undefined && !mounts.some(({ path }) => path === builtIn))
+      throw new UnknownLayout(`has no table of ${table} where it is expected`);
+    return mounts;
+  }
+
+  /** The texts of the policies that the API lists at a time, by their names. */
+  policies(kind: keyof typeof POLICY_FOLDERS, time: Date): Map<string, string> {
+    const folder = POLICY_FOLDERS[kind];
+    const policies = new Map<string, string>();
+    for (const [key, value] of this.entries) {
+      if (!key.startsWith(folder)) continue;
+      const name = nameIn(key.slice(folder.length));
+      const text =
+        kind === 'acl'
+          ? this.#listedText(name, this.#parse(key, value, aclPolicySchema, 'a policy'), time)
+          : this.#parse(key, value, passwordPolicySchema, 'a password policy').policy;
+      if (text !== undefined) policies.set(name, text);
+    }
+    return policies;
+  }
+
+  #listedText(name: string, policy: z.output<typeof aclPolicySchema>, time: Date): string | undefined {
+    const isVault = this.entries.has('core/mounts');
+    if (name === 'response-wrapping' || (isVault && name === 'control-group')) return undefined;
+    // A policy that never expires has a time in the year 1.
+    const expires = Date.parse(policy.Expiration ?? '');
+    return expires > 0 && expires < time.getTime() ? undefined : policy.Raw;
+  }
+
+  /** The entry with a name, and those in the folder with that name. */
+  #below(name: string): [string, Buffer][] {
+    return [...this.entries].filter(([key]) => key === name || key.startsWith(`${name}/`));
+  }
+
+  #parseAll<T>(name: string, schema: z.ZodType<T>, what: string): T[] {
+    return this.#below(name).map(([key, value]) => this.#parse(key, value, schema, what));
+  }
+
+  #parse<T>(key: string, value: Buffer, schema: z.ZodType<T>, what: string): T {
+    const plaintext = this.#keyring().decrypt(this.prefix + key, value);
+    if (plaintext === undefined) throw malformedSnapshot(`has ${what} that its keyring does not decrypt`);
+    const json = plaintext[0] === GZIP ? unpack(plaintext.subarray(1), what) : plaintext;
+    const parsed = schema.safeParse(parseJson(json.toString()));
+    if (!parsed.success) throw new UnknownLayout(`has ${what} in an unknown format`);
+    return parsed.data;
+  }
+}
+
+function unpack(packed: Buffer, what: string): Buffer {
+  try {
+    return gunzipSync(packed, { maxOutputLength: MAX_UNPACKED_MIB * 2 ** 20 });
+  } catch (error) {
+    const isTooLarge = (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE';
+    throw malformedSnapshot(
+      `has ${what} that ${isTooLarge ? `unpacks to more than ${MAX_UNPACKED_MIB} MiB` : 'cannot be unpacked'}`,
+    );
+  }
+}

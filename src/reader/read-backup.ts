@@ -1,0 +1,43 @@
+/** Reads a snapshot without a server, in the one pass that verifies it. Keys and values stay in memory. */
+import type { VerifiedArchive } from '../archive/archive.ts';
+import type { Scope } from '../archive/opened-backup.ts';
+import { CollectedBackup } from './collected-backup.ts';
+import { Collector } from './collector.ts';
+import { EntryStream, type StreamEnd } from './entry-stream.ts';
+import type { Keys } from './keys.ts';
+
+/** A snapshot to read. */
+export interface BackupInput {
+  /** Names it in the failures of a pair. */
+  readonly key: string;
+  /** Its bytes. Each chunk is done with before the next is requested. */
+  readonly chunks: () => Promise<AsyncIterable<Buffer>>;
+  readonly keys: Keys;
+  /** When it was finished. */
+  readonly time: Date;
+}
+
+/** A snapshot that is verified, and its contents. */
+export interface ReadBackup {
+  readonly archive: VerifiedArchive;
+  readonly backup: CollectedBackup;
+}
+
+/**
+ * Verifies a snapshot to its last byte, and keeps what a scope needs.
+ * @throws {Failure} `snapshot-unproven` if it is damaged; only otherwise `WrongKey` or `UnknownLayout`
+ */
+export async function readBackup(input: BackupInput, scope: Scope): Promise<ReadBackup> {
+  const collector = new Collector(scope, input.keys);
+  await using stream = new EntryStream(await input.chunks(), (key, value) => collector.add(key, value));
+  for (;;) {
+    const end = await stream.advance();
+    if (end !== undefined) return resultOf(collector, end, input);
+  }
+}
+
+/** What a collector has of a snapshot that has ended. */
+export function resultOf(collector: Collector, end: StreamEnd, { time }: BackupInput): ReadBackup {
+  collector.end(end);
+  return { archive: end.archive, backup: new CollectedBackup(collector, time) };
+}

@@ -1,0 +1,101 @@
+/** Reads two snapshots in step, to compare them. A server encrypts with a new nonce at each write, so equal bytes are an unchanged entry. */
+import { withKey } from '../archive/backup-names.ts';
+import { asFailure } from '../base/failure.ts';
+import { Collector, type KvEngine } from './collector.ts';
+import { EntryMerge, type Side } from './entry-merge.ts';
+import { EntryStream, type StreamEnd } from './entry-stream.ts';
+import { UnknownLayout, WrongKey } from './failures.ts';
+import { VersionedEngine } from './kv/versioned-engine.ts';
+import { resultOf, type BackupInput, type ReadBackup } from './read-backup.ts';
+
+type Pair<T> = readonly [T, T];
+
+/**
+ * Verifies two snapshots, and keeps their policies and the latest versions of the KV secrets that may differ. Both results lack the
+ * other secrets, so memory grows only with the difference.
+ * @throws {Failure} as `readBackup`. Damage names the key of its snapshot.
+ */
+export async function readPair(one: BackupInput, other: BackupInput): Promise<[ReadBackup, ReadBackup]> {
+  const first = new PairReading([one, other], new Set());
+  const results = await first.run();
+  // The key of a version does not show its secret, and by then the unchanged secrets have passed.
+  return first.withStrays.size === 0 ? results : new PairReading([one, other], first.withStrays).run();
+}
+
+class PairReading {
+  /** The engines in which a version has changed although its metadata has not, as after a deletion that was cut short. */
+  readonly withStrays = new Set<string>();
+  readonly #inputs: Pair<BackupInput>;
+  readonly #times: Pair<Date>;
+  readonly #collectors: Pair<Collector>;
+  readonly #keptWhole: ReadonlySet<string>;
+
+  /** @param keptWhole the engines of which no secret is left out, by the beginnings of their keys */
+  constructor(inputs: Pair<BackupInput>, keptWhole: ReadonlySet<string>) {
+    const collectorOf = ({ keys }: BackupInput): Collector => new Collector({ kind: 'latest' }, keys);
+    this.#inputs = inputs;
+    this.#times = [inputs[0].time, inputs[1].time];
+    this.#collectors = [collectorOf(inputs[0]), collectorOf(inputs[1])];
+    this.#keptWhole = keptWhole;
+  }
+
+  async run(): Promise<[ReadBackup, ReadBackup]> {
+    const merge = new EntryMerge({
+      shared: (key, value) => this.#addShared(key, value),
+      own: (side, key, value) => this.#addOwn(side, key, value),
+    });
+    const open = async (side: Side): Promise<EntryStream> =>
+      new EntryStream(await this.#inputs[side].chunks(), (key, value) => merge.add(side, key, value));
+    await using first = await open(0);
+    await using second = await open(1);
+    const ends: (StreamEnd | undefined)[] = [];
+    for (let side = merge.next; side !== undefined; side = merge.next) {
+      ends[side] = await (side === 0 ? first : second).advance().catch(this.#failureOf(side));
+      if (ends[side] !== undefined) merge.end(side);
+    }
+    const result = (side: Side): Promise<ReadBackup> =>
+      Promise.try(() => resultOf(this.#collectors[side], ends[side] as StreamEnd, this.#inputs[side])).catch(
+        this.#failureOf(side),
+      );
+    return [await result(0), await result(1)];
+  }
+
+  #failureOf(side: Side): (error: unknown) => never {
+    return (error) => {
+      const failure = asFailure(error);
+      const isKnownByClass = failure instanceof UnknownLayout || failure instanceof WrongKey;
+      throw isKnownByClass || failure.code === 'interrupted'
+        ? failure
+        : withKey(this.#inputs[side].key, failure);
+    };
+  }
+
+  #addShared(key: string, value: Buffer): void {
+    const [one, other] = this.#collectors;
+    if (this.#isUnchangedSecret(one.engineAt(key), other.engineAt(key), key, value)) return;
+    one.add(key, value);
+    other.add(key, value);
+  }
+
+  /** The secrets of an engine that was moved have other paths, and one that expired between the snapshots is gone from the later. */
+  #isUnchangedSecret(
+    one: KvEngine | undefined,
+    other: KvEngine | undefined,
+    key: string,
+    value: Buffer,
+  ): boolean {
+    if (one === undefined || one.constructor !== other?.constructor) return false;
+    if (one.input.mount.path !== other.input.mount.path || this.#keptWhole.has(one.input.prefix))
+      return false;
+    if (!(one instanceof VersionedEngine)) return true;
+    return this.#collectors[0].guarded(one, () => one.isSameAt(key, value, this.#times)) === true;
+  }
+
+  #addOwn(side: Side, key: string, value: Buffer): void {
+    const collector = this.#collectors[side];
+    const engine = collector.engineAt(key);
+    if (engine instanceof VersionedEngine && engine.isStrayVersion(key))
+      this.withStrays.add(engine.input.prefix);
+    collector.add(key, value);
+  }
+}

@@ -1,0 +1,90 @@
+/** The tables of secrets engines, auth methods and audit devices: how they are stored, and how the API shows them. */
+import * as z from 'zod';
+import type { Mount } from '../archive/opened-backup.ts';
+
+/** The tables of a namespace. Each has a twin for local mounts. */
+export type Table = 'mounts' | 'auth' | 'audit';
+
+const NANOSECONDS = 1e9;
+/** The types of tokens, by their stored numbers. */
+const TOKEN_TYPES = ['default', 'service', 'batch', 'default-service', 'default-batch'];
+
+const secondsSchema = z
+  .number()
+  .default(0)
+  .transform((nanoseconds) => Math.trunc(nanoseconds / NANOSECONDS));
+const namesSchema = z.array(z.string()).optional();
+
+const configSchema = z.object({
+  default_lease_ttl: secondsSchema,
+  max_lease_ttl: secondsSchema,
+  force_no_cache: z.boolean().default(false),
+  audit_non_hmac_request_keys: namesSchema,
+  audit_non_hmac_response_keys: namesSchema,
+  listing_visibility: z.string().optional(),
+  passthrough_request_headers: namesSchema,
+  allowed_response_headers: namesSchema,
+  allowed_managed_keys: namesSchema,
+  token_type: z.union([z.int().transform((number) => TOKEN_TYPES[number]), z.string()]).optional(),
+  user_lockout_config: z
+    .object({
+      lockout_threshold: z.number().default(0),
+      lockout_duration: secondsSchema,
+      lockout_counter_reset: secondsSchema,
+      disable_lockout: z.boolean().default(false),
+    })
+    .transform((stored) => ({
+      user_lockout_counter_reset_duration: stored.lockout_counter_reset,
+      user_lockout_threshold: stored.lockout_threshold,
+      user_lockout_duration: stored.lockout_duration,
+      user_lockout_disable: stored.disable_lockout,
+    }))
+    .optional(),
+});
+
+const mountSchema = z.object({
+  path: z.string().min(1),
+  type: z.string(),
+  uuid: z.string().min(1),
+  /** The folder of KV version 2, below that of `uuid`. */
+  backend_aware_uuid: z.string().default(''),
+  namespace_id: z.string().default(''),
+  /** It is being disabled or moved. */
+  tainted: z.boolean().default(false),
+  description: z.string().default(''),
+  accessor: z.string().default(''),
+  local: z.boolean().default(false),
+  seal_wrap: z.boolean().default(false),
+  external_entropy_access: z.boolean().default(false),
+  plugin_version: z.string().default(''),
+  options: z.record(z.string(), z.string()).nullable().default(null),
+  config: configSchema.prefault({}),
+});
+
+/** One entry of a table. */
+export type StoredMount = z.output<typeof mountSchema>;
+
+/** Vault stores a whole table in one entry. OpenBao does so only for audit devices, and has an entry for each other mount. */
+export const tableEntrySchema = z.union([
+  mountSchema.transform((mount) => [mount]),
+  z.object({ entries: z.array(mountSchema).nullable() }).transform(({ entries }) => entries ?? []),
+]);
+
+/** An audit device, as `sys/audit` has it. */
+export type AuditDevice = Pick<StoredMount, 'path' | 'type' | 'description' | 'options' | 'local'>;
+
+/** An entry of the table `audit`, as the API shows it. */
+export function asAuditDevice({ path, type, description, options, local }: StoredMount): AuditDevice {
+  return { path, type, description, options, local };
+}
+
+/** An entry of the table `mounts` or `auth`, as the API shows it. It lacks what only a running server knows, such as the running version. */
+export function asMount(stored: StoredMount, table: Table): Mount {
+  const { type, uuid, accessor, description, options, local, seal_wrap, plugin_version } = stored;
+  const { token_type = 'default', ...config } = stored.config;
+  return {
+    ...{ type, uuid, accessor, description, options, local, seal_wrap, plugin_version },
+    external_entropy_access: stored.external_entropy_access,
+    config: table === 'auth' ? { ...config, token_type } : config,
+  };
+}
