@@ -1,5 +1,5 @@
 /** OpenBao's encryption, written from its source. None of it is shared with the reader, so that one checks the other. */
-import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHash, type CipherKey, type KeyObject } from 'node:crypto';
 import { bytesField } from '../../archive/protobuf.ts';
 import { field } from '../../archive/testing/entries.ts';
 
@@ -24,12 +24,12 @@ export function uuidFrom(bytes: ByteSource): string {
 }
 
 /** AES-256-GCM as Go does it: the ciphertext, then the tag. */
-export function encrypt(key: Buffer, nonce: Buffer, plain: Buffer, associated = ''): Buffer {
+export function encrypt(key: CipherKey, nonce: Buffer, plain: Buffer, associated = ''): Buffer {
   const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(Buffer.from(associated));
   return Buffer.concat([cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
 }
 
-function decrypt(key: Buffer, nonce: Buffer, sealed: Buffer, associated = ''): Buffer {
+function decrypt(key: CipherKey, nonce: Buffer, sealed: Buffer, associated = ''): Buffer {
   const cipher = createDecipheriv('aes-256-gcm', key, nonce).setAAD(Buffer.from(associated));
   cipher.setAuthTag(sealed.subarray(-TAG_BYTES));
   return Buffer.concat([cipher.update(sealed.subarray(0, -TAG_BYTES)), cipher.final()]);
@@ -58,7 +58,8 @@ export function openBlob(key: Buffer, blob: Buffer): Buffer {
 /** A key of the barrier. */
 export interface TermKey {
   readonly term: number;
-  readonly key: Buffer;
+  /** Not bytes: with those, Node takes several times as long to make a cipher. */
+  readonly key: KeyObject;
   /** Version 1, of the first releases of Vault, does not bind a value to its path. 2 by default. */
   readonly version?: number | undefined;
 }

@@ -1,5 +1,5 @@
 /** Writes KV engines as builtin/logical/kv of OpenBao does. */
-import { createHash, createHmac, hkdfSync } from 'node:crypto';
+import { createHash, createHmac, createSecretKey, hkdfSync, type KeyObject } from 'node:crypto';
 import { posix } from 'node:path';
 import { field, varint } from '../../archive/testing/entries.ts';
 import { encrypt, NONCE_BYTES, uuidFrom } from './ciphers.ts';
@@ -30,6 +30,13 @@ export interface SecretSettings extends Settings {
   readonly firstVersion?: number | undefined;
 }
 
+/** Where a folder of metadata is stored, and the keys of the names in it. */
+interface Folder {
+  readonly path: string;
+  readonly cipherKey: KeyObject;
+  readonly nonceKey: KeyObject;
+}
+
 /** A KV engine of version 1. */
 export class Kv1 {
   readonly #storage: Storage;
@@ -54,7 +61,7 @@ export class Kv2 {
   readonly prefix: string;
   readonly #salt: string;
   readonly #nameKey: Buffer;
-  readonly #folders = new Map<string, { readonly path: string; readonly keys: Buffer }>();
+  readonly #folders = new Map<string, Folder>();
 
   /** Opens an engine. A server makes its salt and its key only at the first write, so they are made here if they are missing. */
   constructor(storage: Storage, prefix: string) {
@@ -108,20 +115,22 @@ export class Kv2 {
   /** Where a secret's metadata is stored: each part of its name is encrypted, under keys derived from its folder. */
   metadataPath(name: string): string {
     const clean = posix.join('/', name, '.');
-    const { path, keys } = this.#folder(posix.dirname(clean));
+    const { path, cipherKey, nonceKey } = this.#folder(posix.dirname(clean));
     const part = Buffer.from(posix.basename(clean));
-    const nonce = createHmac('sha256', keys.subarray(32)).update(part).digest().subarray(0, NONCE_BYTES);
-    const encrypted = Buffer.concat([nonce, encrypt(keys.subarray(0, 32), nonce, part)]);
+    const nonce = createHmac('sha256', nonceKey).update(part).digest().subarray(0, NONCE_BYTES);
+    const encrypted = Buffer.concat([nonce, encrypt(cipherKey, nonce, part)]);
     return `${path}/${base62(Buffer.from(`1:${encrypted.toString('base64')}`))}`;
   }
 
-  #folder(name: string): { readonly path: string; readonly keys: Buffer } {
+  #folder(name: string): Folder {
     const known = this.#folders.get(name);
     if (known !== undefined) return known;
     const context = posix.join(posix.basename(this.prefix), 'metadata', name, '.');
+    const keys = Buffer.from(hkdfSync('sha256', this.#nameKey, '', context, 64));
     const folder = {
       path: name === '/' ? `${this.prefix}metadata` : this.metadataPath(name),
-      keys: Buffer.from(hkdfSync('sha256', this.#nameKey, '', context, 64)),
+      cipherKey: createSecretKey(keys.subarray(0, 32)),
+      nonceKey: createSecretKey(keys.subarray(32)),
     };
     this.#folders.set(name, folder);
     return folder;
@@ -201,12 +210,17 @@ function timeField(number: number, time: string | undefined): Buffer {
   );
 }
 
+/** Division of a `bigint` is slow, so each yields as many digits as a number holds. */
+const EIGHT_DIGITS = 62n ** 8n;
+
 /** As Go's `big.Int.Text(62)`. */
 function base62(bytes: Buffer): string {
   const digits = '0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
-  let text = '';
-  for (let rest = BigInt(`0x${bytes.toString('hex')}`); rest > 0n; rest /= 62n) {
-    text = digits.charAt(Number(rest % 62n)) + text;
+  const text: string[] = [];
+  for (let rest = BigInt(`0x${bytes.toString('hex')}`); rest > 0n; rest /= EIGHT_DIGITS) {
+    let group = Number(rest % EIGHT_DIGITS);
+    for (let place = 0; place < 8; place += 1, group = Math.floor(group / 62))
+      text.push(digits.charAt(group % 62));
   }
-  return text;
+  return text.reverse().join('').replace(/^0+/, '');
 }

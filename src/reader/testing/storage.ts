@@ -1,3 +1,4 @@
+import { createSecretKey } from 'node:crypto';
 import { bytesField, varintAt } from '../../archive/protobuf.ts';
 import { sealKeyId } from '../../archive/seal.ts';
 import { stateEntry } from '../../archive/testing/entries.ts';
@@ -49,7 +50,7 @@ export class Storage {
     const storage = new Storage(new Map(), bytes, {
       seal: { key: bytes(32), id: seal === 'static' ? 'k1' : undefined },
       rootKey: bytes(32),
-      terms: [{ term: 1, key: bytes(32) }],
+      terms: [{ term: 1, key: createSecretKey(bytes(32)) }],
     });
     storage.#storeKeys();
     return storage;
@@ -62,9 +63,9 @@ export class Storage {
     if (stored === undefined || ring === undefined) throw new Error('The snapshot lacks its keys');
     const [encoded] = JSON.parse(openBlob(sealKey, stored).toString()) as [string];
     const rootKey = Buffer.from(encoded, 'base64');
-    const keyring = openBarrierValue([{ term: 1, key: rootKey }], KEYRING, ring);
+    const keyring = openBarrierValue([{ term: 1, key: createSecretKey(rootKey) }], KEYRING, ring);
     const { Keys } = JSON.parse(keyring.toString()) as { Keys: { Term: number; Value: string }[] };
-    const terms = Keys.map(({ Term, Value }) => ({ term: Term, key: Buffer.from(Value, 'base64') }));
+    const terms = Keys.map(({ Term, Value }) => ({ term: Term, key: createSecretKey(Value, 'base64') }));
     return new Storage(entries, seededBytes(ring.toString('hex')), {
       seal: { key: sealKey, id: sealKeyId(stored) },
       rootKey,
@@ -96,7 +97,7 @@ export class Storage {
     const under = this.#keysOf(path).at(-1);
     if (under === undefined) throw new Error('The keyring is empty');
     const value = barrierValue({ ...under, version }, this.bytes(NONCE_BYTES), path, Buffer.from(plain));
-    this.entries.set(path, value);
+    this.entries.set(path, unpooled(value));
   }
 
   /** The plaintext of an entry. Throws if there is none. */
@@ -117,7 +118,8 @@ export class Storage {
   /** Replaces a key, as `sys/rotate`, `sys/rotate/root` or a new static key do. Entries stay under their terms. */
   rotate(which: 'barrier' | 'root' | 'seal' = 'barrier'): void {
     const key = this.bytes(32);
-    if (which === 'barrier') this.#terms = [...this.#terms, { term: this.#terms.length + 1, key }];
+    if (which === 'barrier')
+      this.#terms = [...this.#terms, { term: this.#terms.length + 1, key: createSecretKey(key) }];
     if (which === 'root') this.#rootKey = key;
     if (which === 'seal') this.#seal = { key, id: this.#seal.id?.concat('-next') };
     this.#storeKeys();
@@ -125,7 +127,7 @@ export class Storage {
 
   /** The content of `state.bin`: the entries at these paths, in this order. */
   state(paths: readonly string[] = this.paths()): Buffer {
-    return Buffer.concat(paths.map((path) => stateEntry(path, this.entries.get(path) ?? '')));
+    return Buffer.concat(paths.map((path) => unpooled(stateEntry(path, this.entries.get(path) ?? ''))));
   }
 
   /**
@@ -140,7 +142,7 @@ export class Storage {
   }
 
   #keysOf(path: string): readonly TermKey[] {
-    return path === KEYRING ? [{ term: 1, key: this.#rootKey }] : this.#terms;
+    return path === KEYRING ? [{ term: 1, key: createSecretKey(this.#rootKey) }] : this.#terms;
   }
 
   #storeKeys(): void {
@@ -152,13 +154,18 @@ export class Storage {
       Keys: this.#terms.map(({ term, key }) => ({
         Term: term,
         Version: 1,
-        Value: key.toString('base64'),
+        Value: key.export().toString('base64'),
         InstallTime: WRITTEN_AT,
       })),
       RotationConfig: { Disabled: false, MaxOperations: 3_865_470_566, Interval: 0 },
     };
     this.put(KEYRING, JSON.stringify(keyring));
   }
+}
+
+/** A copy with memory of its own: a slice of Node's pool keeps all the garbage beside it alive. */
+function unpooled(bytes: Buffer): Buffer {
+  return Buffer.alloc(bytes.length, bytes);
 }
 
 function entriesOf(state: Buffer): Map<string, Buffer> {
