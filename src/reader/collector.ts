@@ -90,13 +90,14 @@ export class Collector {
 
   /**
    * Checks what only the whole snapshot shows.
+   * @param key names the snapshot
    * @throws {Failure} {@link WrongKey}, {@link UnknownLayout}, or `snapshot-unproven`
    */
-  end({ archive, sums }: StreamEnd): void {
+  end(key: string, { archive, sums }: StreamEnd): void {
     this.#keyring ??= Keyring.open(this.storage('').entries, this.#keys);
-    if (this.#keyring === undefined) throw new WrongKey(archive);
+    if (this.#keyring === undefined) throw new WrongKey(key, archive);
     // Another key proves nothing: after a forced restore, a server signs with the key that it had before.
-    const signed = (this.#keys.sealKeys ?? []).flatMap((key) => unseal(sums.sealed, key) ?? []);
+    const signed = (this.#keys.sealKeys ?? []).flatMap((sealKey) => unseal(sums.sealed, sealKey) ?? []);
     if (signed.some((list) => linesOf(list) !== linesOf(sums.plain)))
       throw malformedSnapshot('was changed: its checksums are not those that the seal has signed');
     // The identity store always has some.

@@ -13,11 +13,14 @@ export class UnknownLayout extends Failure {
 
 /** None of the given keys opens a snapshot that is whole. */
 export class WrongKey extends Failure {
+  /** Names the snapshot, which may be one of a pair. */
+  readonly key: string;
   /** It has the IDs of the seal keys that the snapshot needs. */
   readonly archive: VerifiedArchive;
 
-  constructor(archive: VerifiedArchive) {
+  constructor(key: string, archive: VerifiedArchive) {
     super('rehearsal-failed', 'the seal key does not decrypt the root key of the backup');
+    this.key = key;
     this.archive = archive;
   }
 }

@@ -37,7 +37,7 @@ export async function readBackup(input: BackupInput, scope: Scope): Promise<Read
 }
 
 /** What a collector has of a snapshot that has ended. */
-export function resultOf(collector: Collector, end: StreamEnd, { time }: BackupInput): ReadBackup {
-  collector.end(end);
+export function resultOf(collector: Collector, end: StreamEnd, { key, time }: BackupInput): ReadBackup {
+  collector.end(key, end);
   return { archive: end.archive, backup: new CollectedBackup(collector, time) };
 }
