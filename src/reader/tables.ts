@@ -81,7 +81,9 @@ export function asAuditDevice({ path, type, description, options, local }: Store
 /** An entry of the table `mounts` or `auth`, as the API shows it. It lacks what only a running server knows, such as the running version. */
 export function asMount(stored: StoredMount, table: Table): Mount {
   const { type, uuid, accessor, description, options, local, seal_wrap, plugin_version } = stored;
-  const { token_type = 'default', ...config } = stored.config;
+  const { token_type: tokenType = 'default', ...config } = stored.config;
+  // A server sets that of its token store at each start, and never stores it.
+  const token_type = type === 'token' && tokenType === 'default' ? 'default-service' : tokenType;
   return {
     ...{ type, uuid, accessor, description, options, local, seal_wrap, plugin_version },
     external_entropy_access: stored.external_entropy_access,
