@@ -11,7 +11,7 @@ import {
 import { Failure } from '../base/failure.ts';
 import type { Collector, KvEngine } from './collector.ts';
 import { UnknownLayout } from './failures.ts';
-import { foldersOf } from './kv/folders.ts';
+import { foldersOf, type Folders } from './folders.ts';
 import { PlainEngine } from './kv/plain-engine.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
 import type { ChildNamespace, NamespaceStorage } from './namespace-storage.ts';
@@ -22,9 +22,8 @@ export class CollectedBackup implements OpenedBackup {
   readonly clusterId: string;
   readonly time: Date;
   readonly #collector: Collector;
-  /** By the paths of the engines, from the root namespace. */
-  readonly #engines = new Map<string, KvEngine>();
-  readonly #folders = new Map<KvEngine, ReadonlyMap<string, ReadonlySet<string>>>();
+  readonly #folders = new Map<KvEngine, Folders>();
+  #namespaceFolders: Folders | undefined;
   #children: ReadonlyMap<string, ChildNamespace> | undefined;
 
   /** @throws {Failure} {@link UnknownLayout} or `snapshot-unproven`, as each method may */
@@ -36,12 +35,10 @@ export class CollectedBackup implements OpenedBackup {
 
   /** See {@link OpenedBackup}. */
   namespaces(parent: string): Promise<string[]> {
-    return Promise.try(() =>
-      [...this.#allChildren().keys()]
-        .filter((path) => path.startsWith(parent) && path.indexOf('/', parent.length) === path.length - 1)
-        .map((path) => path.slice(parent.length))
-        .sort(),
-    );
+    return Promise.try(() => {
+      this.#namespaceFolders ??= foldersOf(this.#allChildren().keys());
+      return [...(this.#namespaceFolders.get(parent) ?? [])].sort();
+    });
   }
 
   /** See {@link OpenedBackup}. */
@@ -57,18 +54,20 @@ export class CollectedBackup implements OpenedBackup {
   /** See {@link OpenedBackup}. */
   mounts(namespace: string, table: 'mounts' | 'auth'): Promise<[string, Mount][]> {
     return Promise.try(() =>
-      this.#storage(namespace)
-        .table(table)
-        .map((mount): [string, Mount] => [mount.path, asMount(mount, table)]),
+      Array.from(this.#storage(namespace).table(table), ([path, mount]): [string, Mount] => [
+        path,
+        asMount(mount, table),
+      ]),
     );
   }
 
   /** The audit devices by their paths. A sandbox has none, so only the reader shows them. */
   auditDevices(): Promise<[string, AuditDevice][]> {
     return Promise.try(() =>
-      this.#storage('')
-        .table('audit')
-        .map((device): [string, AuditDevice] => [device.path, asAuditDevice(device)]),
+      Array.from(this.#storage('').table('audit'), ([path, device]): [string, AuditDevice] => [
+        path,
+        asAuditDevice(device),
+      ]),
     );
   }
 
@@ -154,13 +153,10 @@ export class CollectedBackup implements OpenedBackup {
   }
 
   #engine({ namespace, mount: path }: SecretLocation): KvEngine {
-    const known = this.#engines.get(namespace + path);
-    if (known !== undefined) return known;
     const storage = this.#storage(namespace);
-    const mount = storage.table('mounts').find((each) => each.path === path);
+    const mount = storage.table('mounts').get(path);
     const engine = (mount && this.#collector.engineOf(storage, mount)) ?? outsideScope('a KV engine');
     if (engine instanceof Failure) throw engine;
-    this.#engines.set(namespace + path, engine);
     return engine;
   }
 

@@ -9,6 +9,7 @@ import { Selection, type LatestScope } from './kv/selection.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
 import { isCoreEntry, isPolicy, NamespaceStorage } from './namespace-storage.ts';
 import type { StoredMount } from './tables.ts';
+import { Unpacker } from './unpacker.ts';
 
 /** A KV engine of either version. */
 export type KvEngine = PlainEngine | VersionedEngine;
@@ -24,6 +25,7 @@ export class Collector {
   readonly namespaces = new Map<string, NamespaceStorage>();
   readonly #scope: Scope | LatestScope;
   readonly #keys: Keys;
+  readonly #unpacker = new Unpacker();
   /** The KV engines of the scope, by the beginnings of their keys. */
   readonly #engines = new Map<string, KvEngine | Failure>();
   /** The secrets engines of the namespace that is being read, by their UUIDs. */
@@ -83,7 +85,9 @@ export class Collector {
 
   /** The tables of the namespace whose keys have a beginning. */
   storage(prefix: string): NamespaceStorage {
-    const storage = this.namespaces.get(prefix) ?? new NamespaceStorage(prefix, () => this.#requireKeyring());
+    const storage =
+      this.namespaces.get(prefix) ??
+      new NamespaceStorage(prefix, () => this.#requireKeyring(), this.#unpacker);
     this.namespaces.set(prefix, storage);
     return storage;
   }
@@ -123,7 +127,7 @@ export class Collector {
     if (this.#mounts?.of !== storage) {
       let mounts: StoredMount[] = [];
       try {
-        mounts = storage.table('mounts');
+        mounts = [...storage.table('mounts').values()];
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
       }

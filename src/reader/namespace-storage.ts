@@ -1,14 +1,9 @@
-import { gunzipSync } from 'node:zlib';
 import * as z from 'zod';
 import { parseJson } from '../base/json.ts';
 import { malformedSnapshot, UnknownLayout } from './failures.ts';
 import type { Keyring } from './keys.ts';
 import { tableEntrySchema, type StoredMount, type Table } from './tables.ts';
-
-/** Vault's table of 14,000 engines, the most that it stores by default, unpacks to a quarter of this. */
-const MAX_UNPACKED_MIB = 32;
-/** The first byte of an entry that is compressed with gzip. */
-const GZIP = 0x47;
+import type { Unpacker } from './unpacker.ts';
 
 /** The entries below `core/` that say what a namespace has, and how it is encrypted. */
 const CORE =
@@ -51,10 +46,13 @@ export class NamespaceStorage {
   /** The beginning of all its keys; empty for the root namespace. */
   readonly prefix: string;
   readonly #keyring: () => Keyring;
+  readonly #unpacker: Unpacker;
+  readonly #tables = new Map<Table, ReadonlyMap<string, StoredMount>>();
 
-  constructor(prefix: string, keyring: () => Keyring) {
+  constructor(prefix: string, keyring: () => Keyring, unpacker: Unpacker) {
     this.prefix = prefix;
     this.#keyring = keyring;
+    this.#unpacker = unpacker;
   }
 
   /** Whether a child namespace has a seal, and so a keyring, of its own. */
@@ -81,20 +79,23 @@ export class NamespaceStorage {
     return this.#parseAll('core/namespaces', childSchema, 'a namespace');
   }
 
-  /** The entries of a table and of its local twin. */
-  table(table: Table): StoredMount[] {
+  /** The entries of a table and of its local twin, by their paths. Call it only after the last entry below `core/`. */
+  table(table: Table): ReadonlyMap<string, StoredMount> {
+    const known = this.#tables.get(table);
+    if (known !== undefined) return known;
     const mounts = [`core/${table}`, `core/local-${table}`]
       .flatMap((name) => this.#parseAll(name, tableEntrySchema, `a table of ${table}`))
       .flat();
     if (this.prefix === '' && mounts.some(({ namespace_id: id }) => id !== '' && id !== 'root'))
       throw new UnknownLayout('has the namespaces of Vault Enterprise');
-    if (new Set(mounts.map(({ path }) => path)).size < mounts.length)
-      throw new UnknownLayout(`has a path twice in a table of ${table}`);
+    const byPath = new Map(mounts.map((mount) => [mount.path, mount]));
+    if (byPath.size < mounts.length) throw new UnknownLayout(`has a path twice in a table of ${table}`);
     // Every namespace has these, so without them its table is somewhere else.
     const builtIn = { mounts: 'sys/', auth: 'token/', audit: undefined }[table];
-    if (builtIn !== undefined && !mounts.some(({ path }) => path === builtIn))
+    if (builtIn !== undefined && !byPath.has(builtIn))
       throw new UnknownLayout(`has no table of ${table} where it is expected`);
-    return mounts;
+    this.#tables.set(table, byPath);
+    return byPath;
   }
 
   /** The texts of the policies that the API lists at a time, by their names. */
@@ -133,20 +134,9 @@ export class NamespaceStorage {
   #parse<T>(key: string, value: Buffer, schema: z.ZodType<T>, what: string): T {
     const plaintext = this.#keyring().decrypt(this.prefix + key, value);
     if (plaintext === undefined) throw malformedSnapshot(`has ${what} that its keyring does not decrypt`);
-    const json = plaintext[0] === GZIP ? unpack(plaintext.subarray(1), what) : plaintext;
+    const json = this.#unpacker.unpack(plaintext, what);
     const parsed = schema.safeParse(parseJson(json.toString()));
     if (!parsed.success) throw new UnknownLayout(`has ${what} in an unknown format`);
     return parsed.data;
-  }
-}
-
-function unpack(packed: Buffer, what: string): Buffer {
-  try {
-    return gunzipSync(packed, { maxOutputLength: MAX_UNPACKED_MIB * 2 ** 20 });
-  } catch (error) {
-    const isTooLarge = (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE';
-    throw malformedSnapshot(
-      `has ${what} that ${isTooLarge ? `unpacks to more than ${MAX_UNPACKED_MIB} MiB` : 'cannot be unpacked'}`,
-    );
   }
 }

@@ -1,6 +1,6 @@
 /** Reads two snapshots in step, to compare them. A server encrypts with a new nonce at each write, so equal bytes are an unchanged entry. */
 import { withKey } from '../archive/backup-names.ts';
-import { asFailure } from '../base/failure.ts';
+import { asFailure, Failure } from '../base/failure.ts';
 import { Collector, type KvEngine } from './collector.ts';
 import { EntryMerge, type Side } from './entry-merge.ts';
 import { EntryStream, type StreamEnd } from './entry-stream.ts';
@@ -48,26 +48,40 @@ class PairReading {
       new EntryStream(await this.#inputs[side].chunks(), (key, value) => merge.add(side, key, value));
     await using first = await open(0);
     await using second = await open(1);
-    const ends: (StreamEnd | undefined)[] = [];
+    const ends: (StreamEnd | UnknownLayout | undefined)[] = [];
     for (let side = merge.next; side !== undefined; side = merge.next) {
-      ends[side] = await (side === 0 ? first : second).advance().catch(this.#failureOf(side));
+      ends[side] = await this.#advance(side === 0 ? first : second, side);
       if (ends[side] !== undefined) merge.end(side);
     }
-    const result = (side: Side): Promise<ReadBackup> =>
-      Promise.try(() => resultOf(this.#collectors[side], ends[side] as StreamEnd, this.#inputs[side])).catch(
-        this.#failureOf(side),
-      );
-    return [await result(0), await result(1)];
+    return [this.#result(0, ends[0]), this.#result(1, ends[1])];
   }
 
-  #failureOf(side: Side): (error: unknown) => never {
-    return (error) => {
-      const failure = asFailure(error);
-      const isKnownByClass = failure instanceof UnknownLayout || failure instanceof WrongKey;
-      throw isKnownByClass || failure.code === 'interrupted'
-        ? failure
-        : withKey(this.#inputs[side].key, failure);
-    };
+  /** An unknown layout waits for the end of the other snapshot, which may be damaged. */
+  async #advance(stream: EntryStream, side: Side): Promise<StreamEnd | UnknownLayout | undefined> {
+    try {
+      return await stream.advance();
+    } catch (error) {
+      if (error instanceof UnknownLayout) return error;
+      throw this.#named(side, error);
+    }
+  }
+
+  #result(side: Side, end: StreamEnd | UnknownLayout | undefined): ReadBackup {
+    if (end === undefined || end instanceof UnknownLayout)
+      throw end ?? new Failure('internal', 'a snapshot has not ended');
+    try {
+      return resultOf(this.#collectors[side], end, this.#inputs[side]);
+    } catch (error) {
+      throw this.#named(side, error);
+    }
+  }
+
+  #named(side: Side, error: unknown): Failure {
+    const failure = asFailure(error);
+    const isKnownByClass = failure instanceof UnknownLayout || failure instanceof WrongKey;
+    return isKnownByClass || failure.code === 'interrupted'
+      ? failure
+      : withKey(this.#inputs[side].key, failure);
   }
 
   #addShared(key: string, value: Buffer): void {

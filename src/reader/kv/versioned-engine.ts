@@ -107,7 +107,9 @@ export class VersionedEngine {
     if (!isBelowAny(path, this.#names.roots)) return;
     const plaintext = this.input.keyring.decrypt(key, value);
     const name = plaintext === undefined ? this.#names.cipher.decrypt(path) : listedName(plaintext);
-    if (name === undefined) throw unknownNames();
+    // The metadata repeats the name in its key, which is quicker to read.
+    if (name === undefined || this.secrets.has(name) || !this.input.selection.covers(name))
+      throw unknownNames();
     this.secrets.set(name, plaintext && this.input.hold(plaintext));
   }
 

@@ -1,5 +1,8 @@
 /** The names directly in each folder, by the folder's name with its slash. Those of folders end in a slash too. */
-export function foldersOf(names: Iterable<string>): Map<string, Set<string>> {
+export type Folders = ReadonlyMap<string, ReadonlySet<string>>;
+
+/** The folders that some paths have. */
+export function foldersOf(names: Iterable<string>): Folders {
   const folders = new Map<string, Set<string>>();
   for (const name of names) {
     for (let start = 0; start < name.length;) {
