@@ -11,7 +11,7 @@ import {
 import { Failure } from '../base/failure.ts';
 import type { Collector, KvEngine } from './collector.ts';
 import { UnknownLayout } from './failures.ts';
-import { foldersOf, type Folders } from './folders.ts';
+import { compareNames, foldersOf, type Folders } from './folders.ts';
 import { PlainEngine } from './kv/plain-engine.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
 import type { ChildNamespace, NamespaceStorage } from './namespace-storage.ts';
@@ -37,7 +37,7 @@ export class CollectedBackup implements OpenedBackup {
   namespaces(parent: string): Promise<string[]> {
     return Promise.try(() => {
       this.#namespaceFolders ??= foldersOf(this.#allChildren().keys());
-      return [...(this.#namespaceFolders.get(parent) ?? [])].sort();
+      return [...(this.#namespaceFolders.get(parent) ?? [])].sort(compareNames);
     });
   }
 
@@ -86,7 +86,7 @@ export class CollectedBackup implements OpenedBackup {
       if (!engine.input.selection.covers(folder.name)) throw outsideScope('a folder');
       const folders = this.#folders.get(engine) ?? foldersOf(engine.secrets.keys());
       this.#folders.set(engine, folders);
-      return [...(folders.get(folder.name) ?? [])].sort().map((name) => ({ name }));
+      return [...(folders.get(folder.name) ?? [])].sort(compareNames).map((name) => ({ name }));
     });
   }
 

@@ -14,3 +14,10 @@ export function foldersOf(names: Iterable<string>): Folders {
   }
   return folders;
 }
+
+/** The order in which a server lists names: that of their bytes in UTF-8. JavaScript's own differs beyond U+FFFF. */
+export function compareNames(one: string, other: string): number {
+  let at = 0;
+  while (at < one.length && one[at] === other[at]) at += 1;
+  return (one.codePointAt(at) ?? -1) - (other.codePointAt(at) ?? -1);
+}

@@ -2,6 +2,7 @@
 import type { Metadata, VersionState } from '../../archive/opened-backup.ts';
 import { fieldsOf, type Field } from '../../archive/protobuf.ts';
 import { UnknownLayout } from '../failures.ts';
+import { compareNames } from '../folders.ts';
 
 /** Numbers of the fields. Those from 400 on are OpenBao's own. */
 const CONFIG = { maxVersions: 1, casRequired: 2, deleteVersionAfter: 3, metadataCasRequired: 400 };
@@ -119,7 +120,7 @@ export class StoredMetadata {
     const custom = message
       .items(METADATA.custom)
       .map((item) => [text(item, KEY), text(item, VALUE)] as const)
-      .sort(([one], [other]) => Buffer.compare(Buffer.from(one), Buffer.from(other)));
+      .sort(([one], [other]) => compareNames(one, other));
     const versions = message
       .items(METADATA.versions)
       .map((item) => [item.number(KEY), stateOf(item.message(VALUE))] as const);
