@@ -141,7 +141,8 @@ export class Namespace {
   #addDefaults(typePrefix: string): void {
     this.mount('mounts', 'cubbyhole/', `${typePrefix}cubbyhole`, { local: true });
     this.mount('mounts', 'sys/', `${typePrefix}system`, { seal_wrap: true });
-    this.mount('mounts', 'identity/', `${typePrefix}identity`);
+    const { uuid } = this.mount('mounts', 'identity/', `${typePrefix}identity`);
+    this.storage.put(`${this.prefix}logical/${uuid}/oidc_provider/provider/default`, '{"issuer":""}\n');
     this.mount('auth', 'token/', `${typePrefix}token`);
     this.policy('default', 'path "cubbyhole/*" { capabilities = ["read"] }');
     this.policy('response-wrapping', 'path "sys/wrapping/unwrap" { capabilities = ["update"] }');
