@@ -137,6 +137,11 @@ RECOVER-3: recover --recursive writes only what the token may read and write, an
 RECOVER-4: A recovery that is interrupted reports what is left, and the same command finishes it.
 RECOVER-5: recover finds the last backup that has the path, states which one, and names an older or pre-restore backup that may have more of a folder.
 RECOVER-6: recover finds a version that the server has dropped, and names the backup from before a secret or engine was created again.
+READ-1: Without a server, a backup shows the namespaces, mounts, audit devices, policies, secrets and versions that OpenBao or Vault had.
+READ-2: Without a server, two backups differ in just what had changed on the server between them.
+READ-3: A backup is read with the seal key, the unseal keys or the root key of its time, and not with those from before a rotation.
+READ-4: A secret is read from a backup as it was written, also where the API rounds its numbers or does not return it.
+READ-5: A secret that the reader cannot locate in a backup is an unknown layout, and never counts as missing.
 ACCESS-1: An emergency token cannot be renewed, is readable only by its requester, and is revoked when the shell or terminal ends.
 ACCESS-2: An emergency login needs the right to edit the cluster, and gives no token without an event, which names the user where Kubernetes has verified the name.
 ACCESS-3: Setting emergencyLogin to false removes the login from OpenBao, and the operator does not bring it back without an administrator's token.
