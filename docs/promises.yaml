@@ -131,6 +131,9 @@ ROTATE-2: A rotation that is interrupted after any write continues, and members 
 ROTATE-3: A backup from before or during a rotation is restored with its own key, and the cluster returns to the current one.
 ROTATE-4: A rotation waits for upgrades, restores and members that are down; upgrades and restores wait for it.
 ROTATE-5: The key changes only after the new one is in a file and a person has confirmed that it is saved.
+OPEN-1: With a static or Shamir seal, recover and compare need no server program, and print what they print with --sandbox.
+OPEN-2: A backup whose layout the reader does not know is read in a sandbox, with a note.
+OPEN-3: With another seal, recover and compare ask that seal once for each root key in a run.
 RECOVER-1: recover --recursive deletes nothing, and overwrites what has changed since the backup only with --overwrite, and never what changes after the plan.
 RECOVER-2: A KV engine is enabled again as it was, and never over another engine.
 RECOVER-3: recover --recursive writes only what the token may read and write, and shows names only where it may list them.

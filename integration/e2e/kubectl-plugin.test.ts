@@ -188,6 +188,7 @@ test('shows the differences between two backups', async () => {
   const first = status?.backup?.recent?.at(-1)?.key ?? '';
   const { stdout } = await pluginAs(await bao().adminToken(), 'compare', first, 'latest');
   expect(stdout).toContain('  + versioned/app/db');
+  expect(stdout).toMatch(/ versioned\/ \(UUID [0-9a-f]{8}\)/);
 });
 
 test('lists all backups with their IDs, which restore takes too, and leaves no Job', async () => {

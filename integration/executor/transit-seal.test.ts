@@ -34,9 +34,11 @@ test('backup and check say what they know of a transit seal, and recover opens a
   await server.shell(
     `printf '%s' '${sealOf('next') + sealOf('seal', ', disabled = true')}' > /tmp/migrated.hcl`,
   );
-  expect(await run('recover', 'secret/db', '--seal-file=/tmp/migrated.hcl')).toEqual(
-    ends(0, /keep the disabled transit seal[^]*its only version: value/),
-  );
+  for (const way of [[], ['--sandbox']]) {
+    expect(await run('recover', 'secret/db', '--seal-file=/tmp/migrated.hcl', ...way)).toEqual(
+      ends(0, /keep the disabled transit seal[^]*its only version: value/),
+    );
+  }
 
   await server.restart();
   await until('it is active again', () => server.shell('bao write secret/db value=later'));

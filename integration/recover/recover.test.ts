@@ -442,6 +442,7 @@ test('RECOVER-2: the executor enables a disabled engine again, and finds more in
     'recover',
     'v1/',
     '--recursive',
+    '--sandbox',
     '--server-binary=/openbao/bao',
     `--seal-file=${await writeSealFile()}`,
   ];

@@ -187,9 +187,9 @@ test('a file with bytes appended, or packed again, is taken as the server takes 
   const passes = { exitCode: 0, output: expect.stringContaining('a server takes it') };
   for (const file of ['appended.snap', 'packed.snap']) {
     expect(await run('verify', file)).toMatchObject(passes);
-    expect(await run('recover', 'secret/canary', `--backup=${file}`, '--seal-file=etc bao')).toMatchObject(
-      passes,
-    );
+    const recover = ['recover', 'secret/canary', `--backup=${file}`, '--seal-file=etc bao'];
+    expect(await run(...recover)).toMatchObject(passes);
+    expect(await run(...recover, '--sandbox')).toMatchObject(passes);
     await shell('bao', 'bao write secret/canary value=changed');
     expect(await run('restore', file)).toMatchObject(passes);
     expect(await shell('bao', 'bao read -field=value secret/canary')).toBe('sings');

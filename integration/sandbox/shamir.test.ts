@@ -14,6 +14,8 @@ const folder = shared(() => Folder.start());
 const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
 const at = (name: string): string => join(folder().address, name);
 const store = () => ['--provider=file', `--bucket=${folder().address}`, '--cluster=bao'];
+/** The reader and the sandbox each try the keys themselves. */
+const WAYS = [[], ['--sandbox']];
 
 /** They end with the machine. */
 let bao: OwnServer;
@@ -78,10 +80,13 @@ test.concurrent(
 );
 
 test.concurrent('SHAMIR-1: recover opens a snapshot of Vault too', async () => {
-  expect(await withKeys(vault.keys, 'recover', 'secret/db', `--backup=${at('vault.snap')}`)).toMatchObject({
-    exitCode: 0,
-    output: expect.stringContaining('its only version: value'),
-  });
+  for (const way of WAYS) {
+    const args = ['recover', 'secret/db', `--backup=${at('vault.snap')}`, ...way];
+    expect(await withKeys(vault.keys, ...args)).toMatchObject({
+      exitCode: 0,
+      output: expect.stringContaining('its only version: value'),
+    });
+  }
 });
 
 test.concurrent.each([
@@ -90,9 +95,11 @@ test.concurrent.each([
   ['a wrong one', () => [mistyped(bao.keys[0]), ...bao.keys.slice(1)], 'one is wrong, or of another cluster'],
   ["another cluster's", () => [...vault.keys, mistyped(bao.keys[0])], 'seem to be of another cluster'],
 ])('SHAMIR-1: of keys, %s open nothing, and the message has the cause', async (_what, given, cause) => {
-  const [keys, args] = [given(), ['recover', 'secret/db', ...store()]];
-  expect(await (keys === undefined ? bao.execute(...args) : withKeys(keys, ...args))).toMatchObject({
-    exitCode: 2,
-    output: expect.stringContaining(cause),
-  });
+  for (const way of WAYS) {
+    const [keys, args] = [given(), ['recover', 'secret/db', ...store(), ...way]];
+    expect(await (keys === undefined ? bao.execute(...args) : withKeys(keys, ...args))).toMatchObject({
+      exitCode: 2,
+      output: expect.stringContaining(cause),
+    });
+  }
 });

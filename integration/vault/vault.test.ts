@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
@@ -49,10 +50,10 @@ async function backUpWith(value: string): Promise<string> {
   return report?.backup?.key ?? '';
 }
 
-/** Runs a command that opens backups in a sandbox with Vault. It has to succeed. */
-async function inSandbox(command: string, ...args: readonly string[]): Promise<ExecutorReport> {
+/** Runs a command that opens backups with Vault's program. It has to succeed. */
+async function open(command: string, ...args: readonly string[]): Promise<ExecutorReport> {
   const { address } = folder();
-  const report = join(address, `${command}-report.json`);
+  const report = join(address, `${randomUUID()}.json`);
   const ended = await sandbox().execute(
     [
       command,
@@ -69,23 +70,31 @@ async function inSandbox(command: string, ...args: readonly string[]): Promise<E
 
 // The tests change nothing that they share, and mostly wait for Raft elections.
 test.concurrent('a rehearsal opens a backup of Vault and reads a known secret', async () => {
-  const { rehearsal } = await inSandbox('rehearse', '--secret=secret/greeting');
+  const { rehearsal } = await open('rehearse', '--secret=secret/greeting');
   expect(rehearsal).toMatchObject({ level: 4, key: newer });
 });
 
-test.concurrent('recover returns a secret of Vault as it was in an earlier backup', async () => {
-  const file = join(folder().address, 'db.json');
-  await inSandbox('recover', 'apps/db', `--backup=${older}`, `--file=${file}`);
-  // Only its owner, the container's root, may read the file.
-  const { output } = await sandbox().run(['cat', file]);
-  expect(JSON.parse(output)).toEqual({ password: 'as it was' });
-});
+const WAYS = [
+  ['directly', []],
+  ['in a sandbox', ['--sandbox']],
+] as const;
 
-test.concurrent(
-  'compare names what differs between two backups of Vault, which has no namespaces',
-  async () => {
+test.concurrent.each(WAYS)(
+  'recover returns a secret of Vault as it was in an earlier backup, %s',
+  async (way, flags) => {
+    const file = join(folder().address, `${way}.json`);
+    await open('recover', 'apps/db', `--backup=${older}`, `--file=${file}`, ...flags);
+    // Only its owner, the container's root, may read the file.
+    const { output } = await sandbox().run(['cat', file]);
+    expect(JSON.parse(output)).toEqual({ password: 'as it was' });
+  },
+);
+
+test.concurrent.each(WAYS)(
+  'compare names what differs between two backups of Vault, which has no namespaces, %s',
+  async (_way, flags) => {
     const same = { added: [], removed: [], changed: [] };
-    expect(await inSandbox('compare', older, newer)).toMatchObject({
+    expect(await open('compare', older, newer, ...flags)).toMatchObject({
       compared: {
         parts: {
           namespaces: same,

@@ -19,6 +19,10 @@ const comparedSchema = z.object({
   clusters: z.object({ from: z.string(), to: z.string() }).optional(),
   parts: z.record(z.enum(PARTS), differenceSchema),
   moreParts: z.partialRecord(z.enum(MORE_PARTS), differenceSchema).optional().catch(undefined),
+  /** The UUID of each secrets engine by its path, in the backups that have it. Absent from reports of older executors. */
+  engineIds: z
+    .record(z.string(), z.object({ from: z.string().optional(), to: z.string().optional() }))
+    .optional(),
   /** Namespaces that are `sealed` or `locked` in either backup. Absent from reports of older executors. */
   skipped: z.array(z.object({ namespace: z.string(), reason: z.string() })).optional(),
   /** Secrets and folders that OpenBao lists but does not return. Absent from reports of older executors. */

@@ -268,6 +268,8 @@ const resultSchema = z.looseObject({
   ambiguous: z.boolean().optional().catch(undefined),
   /** For a failed `recover` or `compare`: how many unseal keys the backup needs. Missing from older executors. */
   unsealKeysNeeded: z.int().positive().optional().catch(undefined),
+  /** For `recover` and `compare`: why backups were opened in a sandbox after all. Missing from older executors. */
+  sandboxNotes: z.array(z.string()).optional().catch(undefined),
   /** The backup that replaced the data; `proven` if the run saw that the old data is gone. */
   restored: z.object({ key: z.string(), proven: z.boolean() }).optional().catch(undefined),
   rehearsal: rehearsalSchema.optional().catch(undefined),

@@ -144,6 +144,12 @@ export const SETTINGS = {
     parse: parseBytes,
   },
 
+  sandbox: {
+    flag: 'sandbox',
+    env: 'BACKUP_OPEN_IN_SANDBOX',
+    description: 'restore the backup into a sandbox and read it there, instead of decrypting it directly',
+    parse: trueOrFalse,
+  },
   serverBinary: {
     flag: 'server-binary',
     value: 'FILE',
@@ -159,7 +165,7 @@ export const SETTINGS = {
     env: 'REHEARSAL_SEAL_FILE',
     field: 'spec.backup.rehearsal.sealSecretRef',
     description:
-      'configuration of the servers, as their -config takes it (HCL or JSON, a file or a folder), of which only the seal and its plugin are used, or the key file of kubectl openbao seal-key save; without it the sandbox stays sealed',
+      'configuration of the servers, as their -config takes it (HCL or JSON, a file or a folder), of which only the seal and its plugin are used, or the key file of kubectl openbao seal-key save; without it only a backup with a Shamir seal opens',
     parse: text,
   },
   unsealKeysFile: {

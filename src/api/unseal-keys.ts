@@ -147,6 +147,18 @@ function requireEnough(given: readonly string[], threshold: number): string[] {
   });
 }
 
-/** Advice for keys that do not open a backup. */
-export const OTHER_KEYS_HINT =
+/** The failure after every set of the keys was tried. */
+export function keysDoNotOpen({ keys, threshold }: UnsealKeys): Failure {
+  return keys.length > threshold
+    ? new Failure(
+        'config',
+        `no ${threshold} of the ${keys.length} unseal keys open the backup: they seem to be of another cluster, or of another time`,
+        { hint: OTHER_KEYS_HINT },
+      )
+    : new Failure('config', 'the unseal keys do not open the backup: one is wrong, or of another cluster', {
+        hint: words`${OTHER_KEYS_HINT} With more than ${threshold} in ${FLAG}, a wrong one is left out.`,
+      });
+}
+
+const OTHER_KEYS_HINT =
   'Give the keys that this cluster had when the backup was made: a rekey since does not change old backups.';

@@ -8,8 +8,14 @@ const OLDER_EXECUTOR =
 
 /** Formats the differences, one per line. */
 export function describeCompared(compared: Compared): string {
-  const { from, to, clusters, parts, moreParts, skipped, unreadable = [] } = compared;
-  const lines = PARTS.flatMap((part) => section(part, parts[part]));
+  const { from, to, clusters, parts, moreParts, engineIds = {}, skipped, unreadable = [] } = compared;
+  const withId = (path: string): string => path + describeIds(engineIds[path]);
+  const lines = PARTS.flatMap((part) =>
+    section(part, parts[part], part === 'secrets engines' ? withId : undefined),
+  );
+  // A report of lost data names its engine by the UUID alone, also if that engine is still there.
+  const listed = new Set(Object.values(parts['secrets engines']).flat());
+  const kept = Object.keys(engineIds).filter((path) => !listed.has(path));
   const same = ['', 'No difference in namespaces, secrets engines, auth methods, policies or KV secrets.'];
   const gaps = skipped?.map(
     ({ namespace, reason }) => `Not compared: the namespace ${namespace}, which is ${reason}.`,
@@ -22,6 +28,9 @@ export function describeCompared(compared: Compared): string {
       : ['', `These are backups of DIFFERENT clusters: ${clusters.from} and ${clusters.to}.`]),
     ...(lines.length === 0 ? same : lines),
     ...MORE_PARTS.flatMap((part) => section(part, moreParts?.[part])),
+    ...(kept.length === 0
+      ? []
+      : ['', 'secrets engines in both backups', ...kept.map((path) => `    ${withId(path)}`)]),
     '',
     NOT_COMPARED,
     ...gaps,
@@ -29,12 +38,22 @@ export function describeCompared(compared: Compared): string {
   ].join('\n');
 }
 
-function section(title: string, difference: Compared['parts']['secrets'] | undefined): string[] {
+/** The first part of each UUID, as reports of lost data have it. */
+function describeIds({ from, to }: NonNullable<Compared['engineIds']>[string] = {}): string {
+  const ids = [...new Set([from, to])].flatMap((id) => id?.split('-')[0] ?? []);
+  return ids.length === 0 ? '' : ` (UUID ${ids.join(', now ')})`;
+}
+
+function section(
+  title: string,
+  difference: Compared['parts']['secrets'] | undefined,
+  label = (name: string): string => name,
+): string[] {
   const { added = [], removed = [], changed = [] } = difference ?? {};
   const found = [
-    ...added.map((name) => `  + ${name}`),
-    ...removed.map((name) => `  - ${name}`),
-    ...changed.map((name) => `  ~ ${name}`),
+    ...added.map((name) => `  + ${label(name)}`),
+    ...removed.map((name) => `  - ${label(name)}`),
+    ...changed.map((name) => `  ~ ${label(name)}`),
   ];
   return found.length === 0 ? [] : ['', title, ...found];
 }

@@ -5,16 +5,17 @@ import type { Health, OpenBaoNode } from '../openbao/node.ts';
 import type { VerifiedArchive } from '../archive/archive.ts';
 import { readAuditDevices, usedAuditTables } from './audit-devices.ts';
 import { requireAnyEngine } from './engines.ts';
+import { explainFor } from './explain.ts';
 import { migrateSeal, type MigratedSeal } from './migrate-seal.ts';
 import { confineNetwork } from './no-network.ts';
 import { initialize, initializeWithSeal, makeRootToken, sendSnapshot } from './requests.ts';
 import { rewriteBackup, type BackupSetup } from './rewrite-backup.ts';
-import { sealStanzas, unsetVariableHint, type Seal } from './seal-configuration.ts';
-import { NO_SPACE, startServer, waitUntilActive, waitUntilStored, type Server } from './server.ts';
+import { sealStanzas, type Seal } from './seal-configuration.ts';
+import { startServer, waitUntilActive, waitUntilStored, type Server } from './server.ts';
 import { unpackBackup, type UnpackedBackup } from './unpack-backup.ts';
 import { unsealWith } from './unseal.ts';
 import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
-import { words, flag } from '../base/words.ts';
+import { keyHint } from './wrong-key.ts';
 
 /** Input of {@link openSandbox}. */
 export interface SandboxInput {
@@ -93,23 +94,7 @@ interface Loaded extends Sent {
  *   it does not unseal
  */
 export async function openSandbox(input: SandboxInput): Promise<Sandbox> {
-  try {
-    return await startSandbox(input);
-  } catch (error) {
-    if (NO_SPACE.test(asFailure(error).message)) {
-      throw new Failure(
-        'config',
-        words`${flag('work-dir')}: ${input.folder} has no space left for the sandbox`,
-        {
-          cause: error,
-          hint: 'Free some, or name a folder on a larger volume. This shows nothing about the backup.',
-        },
-      );
-    }
-    const hint = unsetVariableHint(input.seal, input.env);
-    if (hint === undefined || asFailure(error).code !== 'rehearsal-failed') throw error;
-    throw asFailure(error).with({ cause: error, hint });
-  }
+  return await startSandbox(input).catch(explainFor(input));
 }
 
 async function startSandbox(input: SandboxInput): Promise<Sandbox> {
@@ -173,14 +158,6 @@ async function loadWithStaticSeal({ empty, backup, restart }: Loading, input: Sa
     server,
     open: { clusterId, keys: [key], token: await makeRootToken(server.node, [key], signal) },
   };
-}
-
-/** Names the static key that a backup needs. After a change of keys, that can still be the earlier one. */
-function keyHint({ sealKeyId, rootKeyId = sealKeyId }: VerifiedArchive): string | undefined {
-  if (rootKeyId === undefined) return undefined;
-  return rootKeyId === sealKeyId
-    ? `The backup needs seal key ${rootKeyId}.`
-    : `Its root key is still encrypted with the earlier seal key ${rootKeyId}: give that as previous_key_id and previous_key of the seal.`;
 }
 
 /**

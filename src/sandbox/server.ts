@@ -13,6 +13,7 @@ import { NOT_EXECUTED, type Confine } from './launchers.ts';
 import { killGroup, watchGroup } from './process-group.ts';
 import { serverConfiguration, unnamedFile } from './server-configuration.ts';
 import { socketIn } from './work-folder.ts';
+import { ANY_KEY_HINT, otherKeyBytes } from './wrong-key.ts';
 import { words, field, flag, byPlace, type Words } from '../base/words.ts';
 
 /** A temporary OpenBao or Vault server. */
@@ -237,20 +238,9 @@ function requireProgress(server: Server, health: Health | undefined, hints: Back
 
 /** The failure of a server whose seal does not open the data. */
 function stayedSealed(server: Server, { keyHint, rootKeyId }: BackupHints): Failure {
-  if (rootKeyId === undefined || !WRONG_KEY_BYTES.test(server.errors()))
-    return serverFailure(
-      server,
-      'stayed sealed',
-      keyHint ?? 'The backup needs the seal key under which it was made.',
-    );
-  const where = byPlace({ machine: words` in ${flag('seal-file')}` });
-  return new Failure(
-    'rehearsal-failed',
-    words`the seal key${where} has the ID ${rootKeyId}, but does not decrypt this backup`,
-    {
-      hint: 'Two seal keys have that ID. Use the one of the servers that made the backup.',
-    },
-  );
+  return rootKeyId !== undefined && WRONG_KEY_BYTES.test(server.errors())
+    ? otherKeyBytes(rootKeyId)
+    : serverFailure(server, 'stayed sealed', keyHint ?? ANY_KEY_HINT);
 }
 
 /**

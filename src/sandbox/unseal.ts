@@ -1,8 +1,7 @@
-import { OTHER_KEYS_HINT, type UnsealKeys } from '../api/unseal-keys.ts';
-import { asFailure, Failure } from '../base/failure.ts';
+import { keysDoNotOpen, type UnsealKeys } from '../api/unseal-keys.ts';
+import { asFailure } from '../base/failure.ts';
 import { subsets } from '../base/subsets.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
-import { words, flag } from '../base/words.ts';
 
 /** Sets of keys that are tried. This covers five of ten. */
 const MAX_TRIES = 300;
@@ -26,15 +25,7 @@ export async function unsealWith(
       await node.request('PUT', 'sys/unseal', { body: { reset: true }, signal });
     }
   }
-  throw keys.length > threshold
-    ? new Failure(
-        'config',
-        `no ${threshold} of the ${keys.length} unseal keys open the backup: they seem to be of another cluster, or of another time`,
-        { hint: OTHER_KEYS_HINT },
-      )
-    : new Failure('config', 'the unseal keys do not open the backup: one is wrong, or of another cluster', {
-        hint: words`${OTHER_KEYS_HINT} With more than ${threshold} in ${flag('unseal-keys-file')}, a wrong one is left out.`,
-      });
+  throw keysDoNotOpen({ keys, threshold });
 }
 
 function isWrongKey(error: unknown): boolean {

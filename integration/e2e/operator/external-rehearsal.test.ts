@@ -48,7 +48,7 @@ test('REH-1, SHAMIR-1: a backup of a server with a Shamir seal is accepted by a 
   const key = openbao.unsealKey ?? '';
   const { code, output } = await terminal.type(
     `kubectl openbao recover secret/db --file=db.json; cat db.json
-     echo "Unseal Key 1: $KEY" > keys; kubectl openbao compare latest latest --unseal-keys-file=keys`,
+     echo "Unseal Key 1: $KEY" > keys; kubectl openbao compare latest latest --sandbox --unseal-keys-file=keys`,
     { env: { BAO_ADDR: `http://${forward.host}`, BAO_TOKEN: root, KEY: key }, replies: [[/hidden/, key]] },
   );
   expect({ code, output }).toEqual({ code: 0, output: expect.stringMatching(/"kept"[^]*No difference/) });

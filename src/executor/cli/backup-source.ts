@@ -136,7 +136,7 @@ export async function factsOf(
 }
 
 /**
- * The backups to open in a sandbox, one after the other.
+ * The backups to open, one after the other.
  * @param inRepository finds them if they need a manifest; a file or a foreign snapshot is the only candidate
  */
 export async function* candidatesOf(

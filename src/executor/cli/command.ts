@@ -112,6 +112,9 @@ export const SANDBOX_SETTINGS = [
   'workDir',
 ] as const satisfies SettingName[];
 
+/** Settings of commands that look into a backup, which takes a sandbox only at times. */
+export const OPEN_SETTINGS = [...SANDBOX_SETTINGS, 'sandbox'] as const satisfies SettingName[];
+
 /** Settings of every command. */
 export const OUTPUT_SETTINGS = [
   'config',

@@ -7,7 +7,7 @@ import { withoutPassword } from '../../base/urls.ts';
 import { hasStore } from '../config/repository.ts';
 import { manifestKey } from '../../archive/keys.ts';
 import { filesOf } from '../config/sandbox-seal.ts';
-import type { SandboxSettings } from '../operations/open-backup.ts';
+import type { SandboxSettings } from '../operations/open-settings.ts';
 import type { CommandInput } from './command.ts';
 
 type Input = Pick<CommandInput, 'settings' | 'env' | 'argument' | 'options' | 'version'>;

@@ -4,7 +4,7 @@ import { RETENTION_SETTING_NAMES } from '../../api/retention-settings.ts';
 import { SETTINGS, type Setting, type SettingName } from '../../api/settings.ts';
 import { FAILURES } from '../../base/failure.ts';
 import { exitCodesTopic, itemsOf, type HelpTopic } from '../../base/help.ts';
-import { LOCATION_SETTINGS, SANDBOX_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS } from './command.ts';
+import { LOCATION_SETTINGS, OPEN_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS } from './command.ts';
 
 /** Settings that serve only the operator. They work, but no help shows them. */
 export const HIDDEN_SETTINGS: readonly SettingName[] = ['jobName', 'retention', 'verifiedLast'];
@@ -108,9 +108,10 @@ export const SETTINGS_TOPICS: readonly SettingsTopic[] = [
     name: 'sandbox',
     summary: 'how a backup is opened: --seal-file, --unseal-keys-file',
     details:
-      'The sandbox is a temporary OpenBao without a network, on this machine. It needs the program of the server, and the seal or ' +
-      'the unseal keys of the cluster that made the backup.',
-    settings: SANDBOX_SETTINGS,
+      'A backup opens with the seal or the unseal keys of the cluster that made it. rehearse restores it into a sandbox: a temporary ' +
+      'OpenBao without a network, which needs Linux and the program of the server. recover and compare decrypt it themselves. They ' +
+      'need that program only for a seal other than static or Shamir, for data in an unknown layout, and with --sandbox.',
+    settings: OPEN_SETTINGS,
   }),
   topicOf({
     name: 'monitoring',

@@ -7,7 +7,7 @@ import { formatSealKeyFile } from '../../seal-keys/key-file.ts';
 import { aSealKey } from '../../api/testing/seal-keys.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
 import type { SealNeeds } from './sandbox-keys.ts';
-import { sandboxSettings } from './sandbox.ts';
+import { sealSettings } from './sandbox.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'seal keys '));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -27,7 +27,7 @@ const SERVER = write('server.json', JSON.stringify({ seal: [{ static: CONFIGURED
 
 function optionsFor(sealFile: string, needs: SealNeeds) {
   const manifest = aManifest({ seal: { ...needs, type: needs.type ?? 'static' } });
-  return sandboxSettings({ serverBinary: 'bao', sealFile }, {}, manifest).seal?.options;
+  return sealSettings({ sealFile }, {}, manifest).seal?.options;
 }
 
 const current = ({ id, key }: typeof first) => ({ current_key_id: id, current_key: key.toString('hex') });

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
 import { ambiguousFiles, replacedOptions } from './sandbox-seal.ts';
-import { sandboxSettings } from './sandbox.ts';
+import { sealSettings } from './sandbox.ts';
 
 let folder = '';
 beforeEach(() => {
@@ -20,7 +20,7 @@ function write(name: string, content: string | Buffer): string {
 
 /** The settings of a sandbox for a backup with a seal of this type. */
 function open(sealFile: string, type: string, env: NodeJS.ProcessEnv = {}, more: Settings = {}) {
-  return sandboxSettings({ serverBinary: 'bao', sealFile, ...more }, env, aManifest({ seal: { type } }));
+  return sealSettings({ sealFile, ...more }, env, aManifest({ seal: { type } }));
 }
 
 const STATIC = 'ui = true\nseal "static" {\n  current_key_id = "k1" # now\n}\n';

@@ -11,39 +11,48 @@ import type { Health } from '../../openbao/node.ts';
 import { sideOf, type BackupFacts } from '../../archive/facts.ts';
 import { fitOf } from '../../archive/fit.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
-import type { SandboxSettings } from '../operations/open-backup.ts';
+import type { MachineSettings, SealSettings } from '../operations/open-settings.ts';
 import { sandboxEnvironment } from './sandbox-environment.ts';
 import { isKeyFile, sealOfKeyFile, withRetiredKeys, type SealNeeds } from './sandbox-keys.ts';
 import { readSeal, requireAddress, requireReferences, requireType } from './sandbox-seal.ts';
 
 /**
- * Reads the settings of a sandbox.
- * @param manifest of the backup, whose seal decides whether the sandbox can be unsealed, and whose size has to fit
+ * Reads the seal that opens a backup.
+ * @param manifest of the backup, whose seal decides which one that is
  * @throws {Failure} `config`
  */
-export function sandboxSettings(
+export function sealSettings(
   settings: Settings,
   env: NodeJS.ProcessEnv,
   manifest?: BackupFacts,
-): SandboxSettings {
-  const { serverBinary, jobName, workDir: folder = tmpdir() } = settings;
-  requireSpace(folder, manifest);
+): SealSettings {
   const seal = sealFor(settings, env, manifest);
   const variables = sandboxEnvironment(settings, env, seal);
   // A Job goes on, so that the operator learns how far the backup gets. Only the backup decides which seal is needed.
-  if (seal !== undefined && manifest !== undefined && jobName === undefined) {
+  if (seal !== undefined && manifest !== undefined && settings.jobName === undefined) {
     requireType(seal, manifest.seal.type);
     requireAddress(seal, env, variables);
     requireReferences(seal, variables);
   }
+  return { seal, env: variables, disabled: disabledSeal(settings, env, seal) };
+}
+
+/**
+ * Finds the program and the folder of a sandbox.
+ * @param manifest of the backup, whose size has to fit
+ * @throws {Failure} `config`
+ */
+export function machineSettings(
+  { serverBinary, workDir: folder = tmpdir() }: Settings,
+  env: NodeJS.ProcessEnv,
+  manifest?: BackupFacts,
+): MachineSettings {
+  requireSpace(folder, manifest);
   return {
     program: serverBinary ?? findProgram(env.PATH ?? '', manifest),
     maker: manifest && programName(manifest.product, manifest.openbao.version),
     requireFit: manifest && ((server) => requireFit(manifest, server)),
     folder,
-    seal,
-    env: variables,
-    disabled: disabledSeal(settings, env, seal),
   };
 }
 
@@ -52,7 +61,7 @@ function disabledSeal(
   settings: Settings,
   env: NodeJS.ProcessEnv,
   enabled: Seal | undefined,
-): SandboxSettings['disabled'] {
+): SealSettings['disabled'] {
   const { sealFile } = settings;
   if (enabled === undefined || enabled.replacedBy !== undefined || sealFile === undefined) return undefined;
   if (isKeyFile(sealFile)) return undefined;

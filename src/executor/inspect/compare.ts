@@ -11,6 +11,8 @@ export interface Contents extends Readonly<Record<Part | 'password policies', Ma
   /** The secrets of KV version 2, also deleted ones. */
   readonly histories: Map<string, SecretHistory>;
   readonly clusterId: string;
+  /** The UUIDs of the secrets engines, by their paths. */
+  readonly engineIds: Map<string, string>;
   /** Namespaces that cannot be read, with the reason. */
   readonly skipped: Map<string, string>;
   /** Secrets and folders that OpenBao lists but does not return. */
@@ -39,6 +41,7 @@ export async function contentsOf(backup: OpenedBackup): Promise<Contents> {
     'password policies': new Map<string, string>(),
     histories: new Map<string, SecretHistory>(),
     clusterId: backup.clusterId,
+    engineIds: new Map<string, string>(),
     skipped: new Map<string, string>(),
     unreadable: new Set<string>(),
   };
@@ -72,6 +75,7 @@ async function addEngines(backup: OpenedBackup, namespace: string, found: Conten
     if (BUILT_IN_ENGINES.has(mount)) continue;
     const engine = engineOf(entry);
     found['secrets engines'].set(namespace + mount, `${entry.type} ${engine} ${entry.uuid}`);
+    if (entry.uuid !== undefined) found.engineIds.set(namespace + mount, entry.uuid);
     if (isKv(entry)) await addSecrets(backup, { namespace, mount, engine, name: '' }, found);
   }
 }
@@ -117,10 +121,7 @@ function jsonHash(value: unknown): string {
 }
 
 /** What was added, removed and changed from one backup to a later one. What cannot be read in one of them is left out of both. */
-export function compareContents(
-  older: Contents,
-  newer: Contents,
-): Pick<Compared, 'clusters' | 'parts' | 'moreParts' | 'skipped' | 'unreadable'> {
+export function compareContents(older: Contents, newer: Contents): Omit<Compared, 'from' | 'to'> {
   const skipped = [...new Map([...older.skipped, ...newer.skipped])].map(([namespace, reason]) => ({
     namespace,
     reason,
@@ -138,6 +139,7 @@ export function compareContents(
   const histories = [...older.histories.keys()].filter(isComparedSecret).toSorted();
   const hasOtherSettings = (name: string): boolean =>
     newer.histories.has(name) && newer.histories.get(name)?.settings !== older.histories.get(name)?.settings;
+  const engines = [...new Set([...older.engineIds.keys(), ...newer.engineIds.keys()])].filter(isCompared);
   const [from, to] = [older.clusterId, newer.clusterId];
   return {
     ...(from !== to && { clusters: { from, to } }),
@@ -151,6 +153,11 @@ export function compareContents(
         changed: [],
       },
     },
+    engineIds: Object.fromEntries(
+      engines
+        .toSorted()
+        .map((path) => [path, { from: older.engineIds.get(path), to: newer.engineIds.get(path) }]),
+    ),
     skipped,
     unreadable,
   };

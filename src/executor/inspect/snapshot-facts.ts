@@ -1,19 +1,18 @@
 import * as z from 'zod';
 import { parseJson } from '../../base/json.ts';
-import { readBeginning } from '../../sandbox/core-entries.ts';
+import { EntryPicker, readBeginning } from '../../sandbox/core-entries.ts';
 import { manifestIn, sideOf, type BackupFacts, type SnapshotFacts } from '../../archive/facts.ts';
 import type { BackupSide } from '../../archive/fit.ts';
 import { bytesField } from '../../archive/protobuf.ts';
 import { sealKeyId } from '../../archive/seal.ts';
 import { entryAt } from '../../archive/state.ts';
+import { KEYRING, STORED_ROOT_KEY } from '../../reader/keys.ts';
 import { peek, type SnapshotReader } from '../repository/snapshot-reader.ts';
 
 /** Each version that has run the cluster left an entry with its name here. */
 const VERSIONS = 'core/versions/';
 /** The type of the seal, not encrypted. */
 const SEAL = 'core/seal-config';
-/** The root key, encrypted by the seal, which may name its key there. */
-const SEALED_ROOT_KEY = 'core/hsm/barrier-unseal-keys';
 /** Only OpenBao writes this entry. Data that it took over from Vault 1 lacks it until the keyring changes. */
 const OF_OPENBAO = 'core/root-key';
 /** Only later versions of Vault write this one. */
@@ -28,15 +27,31 @@ const sealSchema = z.object({
   secret_threshold: z.int().optional().catch(undefined),
 });
 
+/** The keys in a snapshot, as they are encrypted there. */
+export interface StoredKeys {
+  /** Under the seal. Data of Vault 1.1 can lack it. */
+  readonly rootKey: Buffer | undefined;
+  /** Under the root key. */
+  readonly keyring: Buffer | undefined;
+}
+
 /**
  * Reads from the beginning of a snapshot what a manifest would have: time, size, product, version and type of seal. No key is
  * needed for that. The rest is not read, so the snapshot is not verified.
  * @throws {Failure} `snapshot-unproven` if what was read is damaged
  */
 export async function readSnapshotFacts(key: string, source: AsyncIterable<Buffer>): Promise<SnapshotFacts> {
+  return (await readFactsAndKeys(key, source)).facts;
+}
+
+/** As {@link readSnapshotFacts}, with the keys that the same read passes. */
+export async function readFactsAndKeys(
+  key: string,
+  source: AsyncIterable<Buffer>,
+): Promise<{ readonly facts: SnapshotFacts; readonly stored: StoredKeys }> {
   const { head, chunks } = await peek(source);
   const has = (name: string): boolean =>
-    [SEAL, SEALED_ROOT_KEY, OF_OPENBAO, OF_VAULT].includes(name) || name.startsWith(VERSIONS);
+    [SEAL, STORED_ROOT_KEY, KEYRING, OF_OPENBAO, OF_VAULT].includes(name) || name.startsWith(VERSIONS);
   const { found, stateBytes } = await readBeginning(chunks, { has });
   const values = new Map(found.flatMap(decodeEntry));
   const version = [...values.keys()]
@@ -44,7 +59,7 @@ export async function readSnapshotFacts(key: string, source: AsyncIterable<Buffe
     .sort((one, other) => one.localeCompare(other, 'en', { numeric: true }))
     .at(-1);
   const time = new Date((parseInt(head.toString('latin1', ...TAR_TIME), 8) || 0) * 1_000);
-  return {
+  const facts = {
     key,
     bytes: stateBytes,
     product: productOf(values, version),
@@ -54,6 +69,7 @@ export async function readSnapshotFacts(key: string, source: AsyncIterable<Buffe
     // The header has whole seconds, and what was deleted within that second is in the snapshot as deleted.
     finished: new Date(time.getTime() + 1_000),
   };
+  return { facts, stored: { rootKey: values.get(STORED_ROOT_KEY), keyring: values.get(KEYRING) } };
 }
 
 /**
@@ -94,12 +110,19 @@ function productOf(
 
 function sealIn(values: ReadonlyMap<string, Buffer>): Pick<SnapshotFacts, 'seal' | 'shares'> {
   const seal = sealSchema.safeParse(parseJson(values.get(SEAL)?.toString() ?? '')).data;
-  const rootKeyId = sealKeyId(values.get(SEALED_ROOT_KEY) ?? Buffer.alloc(0));
+  const rootKeyId = sealKeyId(values.get(STORED_ROOT_KEY) ?? Buffer.alloc(0));
   const { type = 'unknown', secret_shares: count, secret_threshold: threshold } = seal ?? {};
   return {
     seal: { type, ...(rootKeyId !== undefined && { rootKeyId }) },
     ...(type === 'shamir' && count && threshold ? { shares: `${threshold}/${count}` } : {}),
   };
+}
+
+/** The encrypted root key among some whole entries of `state.bin`. */
+export function storedRootKeyIn(entries: Buffer): Buffer | undefined {
+  const picker = new EntryPicker(new Set([STORED_ROOT_KEY]));
+  picker.write(entries);
+  return new Map(picker.found.flatMap(decodeEntry)).get(STORED_ROOT_KEY);
 }
 
 function decodeEntry(bytes: Buffer): [key: string, value: Buffer][] {

@@ -1,109 +1,204 @@
+/** Opens backups to look into them: with the reader, and in a sandbox where the reader cannot. */
 import { NeedsUnsealKeys } from '../../api/unseal-keys.ts';
-import { asFailure, Failure } from '../../base/failure.ts';
-import { openSandbox, type Sandbox, type SandboxInput } from '../../sandbox/sandbox.ts';
-import { toleratedWarning } from '../../archive/archive.ts';
+import type { VerifiedArchive } from '../../archive/archive.ts';
+import { about, nameOf, withKey } from '../../archive/backup-names.ts';
 import { requireFacts, type BackupFacts } from '../../archive/facts.ts';
 import type { OpenedBackup, Scope } from '../../archive/opened-backup.ts';
-import { sandboxBackup } from '../inspect/sandbox-backup.ts';
+import { borrow } from '../../base/borrow.ts';
+import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
+import { words, flag, note, warning, type Words } from '../../base/words.ts';
+import { UnknownLayout, WrongKey } from '../../reader/failures.ts';
+import { readBackup, type BackupInput } from '../../reader/read-backup.ts';
+import { readPair } from '../../reader/read-pair.ts';
+import { wrongStaticKey } from '../../sandbox/wrong-key.ts';
 import type { Candidate } from '../repository/select.ts';
-import type { SnapshotReader } from '../repository/snapshot-reader.ts';
-import { words, flag, warning, type Words } from '../../base/words.ts';
-import { about, nameOf } from '../../archive/backup-names.ts';
+import { KeyFinder, type BackupToOpen, type FoundKeys, type KeyFinderInput } from './backup-keys.ts';
+import { openWithEitherSeal, warnOfForm } from './open-sandbox.ts';
+import { disabledSealAdvice, type SealSettings, type SettingsFor } from './open-settings.ts';
 
-/** The part of a sandbox's input that comes from the settings. */
-export interface SandboxSettings extends Pick<
-  SandboxInput,
-  'program' | 'maker' | 'requireFit' | 'folder' | 'seal' | 'unsealKeys' | 'env' | 'containerCommand'
-> {
-  /** How many unseal keys a backup with a Shamir seal needs. */
-  readonly threshold?: number | undefined;
-  /** A disabled seal of the same type, which is tried if `seal` does not open the backup. */
-  readonly disabled?: Pick<SandboxInput, 'seal' | 'env'> | undefined;
-}
-
-/** Gives the settings for one backup. It may ask for unseal keys. */
-export type SettingsFor = (manifest: BackupFacts, reader: SnapshotReader) => Promise<SandboxSettings>;
+export type { BackupToOpen };
 
 /** A backup to open, which need not have a manifest. */
 export interface SandboxCandidate extends Pick<Candidate, 'skipped'> {
   readonly manifest: BackupFacts;
 }
 
+type Read<T> = (backup: OpenedBackup) => Promise<T>;
+
 /** Opens a backup, and closes it when `read` is done. `read` must stay within the scope, and may be called more than once. */
-export type WithBackup = <T>(
-  manifest: BackupFacts,
-  scope: Scope,
-  read: (backup: OpenedBackup) => Promise<T>,
-) => Promise<T>;
+export type WithBackup = <T>(manifest: BackupFacts, scope: Scope, read: Read<T>) => Promise<T>;
+
+/** What a {@link BackupOpener} works with. */
+export interface OpenerInput extends KeyFinderInput {
+  readonly sealFor: SettingsFor<SealSettings>;
+  /** Whether every backup is opened in a sandbox. */
+  readonly usesSandbox: boolean;
+  readonly log: (line: Words) => void;
+}
+
+/** One backup while it is opened. */
+interface Opening extends BackupToOpen {
+  readonly settings: SealSettings;
+  /** A sandbox after the reader does not repeat the warnings. */
+  hasWarned: boolean;
+}
+
+/** A backup with its keys, ready for the reader. */
+interface Unlocked extends BackupInput, FoundKeys {
+  readonly opening: Opening;
+}
+
+/** Failures that mean that no sandbox has opened a backup, although the backup is whole. */
+const OF_THE_SANDBOX: ReadonlySet<FailureCode> = new Set([
+  'config',
+  'network-open',
+  'rehearsal-failed',
+  'restore-refused',
+]);
 
 /**
- * Starts a sandbox with the seal of the settings or, failing that, the disabled one.
- * @returns also the settings that opened it
- * @throws {Failure} as {@link openSandbox}, of the first seal
+ * Opens the backups of one run. Nothing is read from a backup before all of it is verified.
+ *
+ * Its methods fail with `config` for missing keys and wrong unseal keys, with `rehearsal-failed` if a seal does not open a backup, and
+ * as `verify` does for a damaged one.
  */
-export async function openWithEitherSeal(
-  settings: SandboxSettings,
-  input: Omit<SandboxInput, keyof SandboxSettings>,
-): Promise<{ readonly sandbox: Sandbox; readonly used: SandboxSettings }> {
-  const open = async (used: SandboxSettings) => ({ sandbox: await openSandbox({ ...used, ...input }), used });
-  try {
-    return await open(settings);
-  } catch (error) {
-    const failure = asFailure(error);
-    if (settings.disabled === undefined || failure.code !== 'rehearsal-failed') throw error;
-    return open({ ...settings, ...settings.disabled }).catch((other: unknown) => {
-      input.signal.throwIfAborted();
-      const both = words`${failure.words}. Nor did the disabled seal open it: ${asFailure(other).words}`;
-      throw failure.with({ message: both, cause: error });
-    });
+export class BackupOpener {
+  /** Why backups were opened in a sandbox after all, for a report. The log has had the same. */
+  readonly notes: Words[] = [];
+  readonly #input: OpenerInput;
+  readonly #keys: KeyFinder;
+
+  constructor(input: OpenerInput) {
+    this.#input = input;
+    this.#keys = new KeyFinder(input);
   }
-}
 
-/** What to know about a backup that only a disabled seal opens; undefined for any other. */
-export function disabledSealAdvice({ seal }: SandboxSettings): string | undefined {
-  if (seal?.replacedBy === undefined) return undefined;
-  return `keep the disabled ${seal.type} seal, with which a restore needs --force and a migration`;
-}
+  /** As {@link WithBackup}. */
+  async open<T>(backup: BackupToOpen, scope: Scope, read: Read<T>): Promise<T> {
+    const opening = await this.#begin(backup);
+    return this.#readerOrSandbox(
+      [opening],
+      async () => {
+        const unlocked = await this.#unlock(opening);
+        const result = await readBackup(unlocked, scope).catch(asWrongSeal([unlocked]));
+        this.#accept(opening, result.archive, unlocked.used);
+        return read(result.backup);
+      },
+      (cause) => this.#inSandbox(opening, read, cause),
+    );
+  }
 
-/** Says if a saved file is not as OpenBao wrote it. */
-export function warnOfForm({ archive }: Sandbox, log: (line: Words) => void): void {
-  const oddity = toleratedWarning(archive);
-  if (oddity !== undefined) log(warning(oddity));
-}
+  /**
+   * Opens two backups to compare them, and calls `read` for each. It gets the policies and the latest versions of the KV secrets, but
+   * secrets that are alike in both may be left out of both.
+   */
+  async openPair<T>(one: BackupToOpen, other: BackupToOpen, read: Read<T>): Promise<[T, T]> {
+    const [first, second] = [await this.#begin(one), await this.#begin(other)];
+    return this.#readerOrSandbox<[T, T]>(
+      [first, second],
+      async () => {
+        const unlocked = [await this.#unlock(first), await this.#unlock(second)] as const;
+        const results = await readPair(...unlocked).catch(asWrongSeal(unlocked));
+        this.#accept(first, results[0].archive, unlocked[0].used);
+        this.#accept(second, results[1].archive, unlocked[1].used);
+        return [await read(results[0].backup), await read(results[1].backup)];
+      },
+      async (cause) => [
+        await this.#inSandbox(first, read, cause),
+        await this.#inSandbox(second, read, cause),
+      ],
+    );
+  }
 
-/** Opens backups for reading. A backup that stays sealed is a `config` failure. */
-export function sandboxOpener(
-  reader: SnapshotReader,
-  settingsFor: SettingsFor,
-  { log, signal }: { readonly log: (line: Words) => void; readonly signal: AbortSignal },
-): WithBackup {
-  return async (manifest, _scope, read) => {
-    const settings = await settingsFor(manifest, reader);
-    if ((settings.seal ?? settings.unsealKeys) === undefined) throw sealed(manifest, settings);
-    const { sandbox, used } = await openWithEitherSeal(settings, {
-      chunks: () => reader.read(manifest.key, signal),
-      isQuick: true,
-      onStage: () => undefined,
-      signal,
+  async #begin(backup: BackupToOpen): Promise<Opening> {
+    const settings = await this.#input.sealFor(backup.facts, backup.reader);
+    if ((settings.seal ?? settings.unsealKeys) === undefined) throw sealed(backup.facts, settings);
+    return { ...backup, settings, hasWarned: false };
+  }
+
+  async #readerOrSandbox<T>(
+    openings: readonly Opening[],
+    withReader: () => Promise<T>,
+    inSandbox: (cause?: UnknownLayout) => Promise<T>,
+  ): Promise<T> {
+    if (this.#input.usesSandbox) return inSandbox();
+    try {
+      return await withReader();
+    } catch (error) {
+      if (!(error instanceof UnknownLayout)) throw error;
+      const names = openings.map(({ facts }) => nameOf(facts.key)).join(' and ');
+      const text = words`opening ${names} in a sandbox, which takes longer: ${error.words}`;
+      this.notes.push(text);
+      this.#input.log(note(text));
+      return inSandbox(error);
+    }
+  }
+
+  async #unlock(opening: Opening): Promise<Unlocked> {
+    const { facts, reader, settings } = opening;
+    const { key, finished: time } = facts;
+    const chunks = async () => borrow(await reader.read(key, this.#input.signal, { borrowed: true }));
+    return { opening, key, time, chunks, ...(await this.#keys.find(opening, settings)) };
+  }
+
+  /** @param cause why the reader has not read it */
+  async #inSandbox<T>(opening: Opening, read: Read<T>, cause: UnknownLayout | undefined): Promise<T> {
+    const { facts, reader, settings } = opening;
+    const { sandboxFor, signal } = this.#input;
+    const { sandboxBackup } = await import('../inspect/sandbox-backup.ts');
+    const { sandbox, used } = await Promise.try(() =>
+      openWithEitherSeal(sandboxFor(facts, settings), {
+        chunks: () => reader.read(facts.key, signal),
+        isQuick: true,
+        onStage: () => undefined,
+        signal,
+      }),
+    ).catch((error: unknown) => {
+      const failure = asFailure(error);
+      if (cause === undefined || !OF_THE_SANDBOX.has(failure.code)) throw error;
+      throw failure.with({
+        message: words`${cause.words}, so it needs a sandbox: ${failure.words}`,
+        cause: error,
+      });
     });
     try {
-      requireFacts(manifest, sandbox.archive);
-      warnOfForm(sandbox, log);
-      if (sandbox.open === undefined) throw sealed(manifest, settings);
-      const advice = disabledSealAdvice(used);
-      if (advice !== undefined)
-        log(warning(`backup ${nameOf(manifest.key)} does not open with the servers' seal: ${advice}`));
+      this.#accept(opening, sandbox.archive, used);
+      if (sandbox.open === undefined) throw sealed(facts, settings);
       const { token, clusterId } = sandbox.open;
       return await read(
-        sandboxBackup({ node: sandbox.node, token, signal }, { clusterId, time: manifest.finished }),
+        sandboxBackup({ node: sandbox.node, token, signal }, { clusterId, time: facts.finished }),
       );
     } finally {
       await sandbox.close();
     }
+  }
+
+  /** Compares a verified backup with its manifest, and warns of what a restore of it would meet. */
+  #accept(opening: Opening, archive: VerifiedArchive, used: SealSettings): void {
+    const { facts, hasWarned } = opening;
+    const { log } = this.#input;
+    requireFacts(facts, archive);
+    if (hasWarned) return;
+    opening.hasWarned = true;
+    warnOfForm(archive, log);
+    const advice = disabledSealAdvice(used);
+    if (advice !== undefined)
+      log(warning(`backup ${nameOf(facts.key)} does not open with the servers' seal: ${advice}`));
+  }
+}
+
+/** For `catch`. Only the keys of a static seal reach the reader untried. */
+function asWrongSeal(backups: readonly Unlocked[]): (error: unknown) => never {
+  return (error) => {
+    const backup = error instanceof WrongKey && backups.find(({ key }) => key === error.key);
+    if (!backup) throw error;
+    requireFacts(backup.opening.facts, error.archive);
+    const failure = wrongStaticKey(error.archive, backup.ids ?? []);
+    throw backups.length === 1 ? failure : withKey(backup.key, failure);
   };
 }
 
-function sealed({ key, seal }: BackupFacts, { threshold }: SandboxSettings): Failure {
+function sealed({ key, seal }: BackupFacts, { threshold }: SealSettings): Failure {
   if (threshold !== undefined) return new NeedsUnsealKeys(key, threshold);
   return new Failure(
     'config',

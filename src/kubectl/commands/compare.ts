@@ -13,11 +13,18 @@ import { execInSandboxPod, type ExecOptions } from '../jobs/exec-executor.ts';
 import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
 import { withLiveServer } from '../live/session.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
-import { asOfFlags, asOfOption, unsealKeysOption, type AsOfFlag, type UnsealKeysFlag } from './flags.ts';
+import {
+  asOfFlags,
+  asOfOption,
+  sandboxOption,
+  unsealKeysOption,
+  type AsOfFlag,
+  type OpenFlags,
+} from './flags.ts';
 import { clusterArgument, newCommand, type Context } from './context.ts';
 import { repeatCommand } from './repeat.ts';
 
-type CompareFlags = AsOfFlag & CopyFlag & UnsealKeysFlag;
+type CompareFlags = AsOfFlag & CopyFlag & OpenFlags;
 
 /** A token that may read snapshots can read all data, and so may see all names. */
 const SNAPSHOT = 'sys/storage/raft/snapshot';
@@ -38,6 +45,7 @@ export function compareCommand(context: Context): Command {
     .addOption(asOfOption())
     .addOption(copyOption())
     .addOption(unsealKeysOption())
+    .addOption(sandboxOption())
     .action(async function (one: string, other: string, name: string | undefined, options: CompareFlags) {
       const flags = asOfFlags(options);
       const unsealKeys = unsealKeySource(options.unsealKeysFile, context.process, context.signal);
@@ -51,6 +59,7 @@ export function compareCommand(context: Context): Command {
       const compared = await compare(access, cluster, args, {
         ...context,
         copy: options.copy,
+        sandbox: options.sandbox,
         unsealKeys,
         commandFor,
       });

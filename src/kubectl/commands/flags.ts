@@ -55,9 +55,10 @@ export function asOfFlags({ asOf }: AsOfFlag): string[] {
   return asOf === undefined ? [] : [`--as-of=${parseAsOf(asOf, new Date()).toISOString()}`];
 }
 
-/** The flag of the commands that open a backup. */
-export interface UnsealKeysFlag {
+/** The flags of the commands that open a backup. */
+export interface OpenFlags {
   readonly unsealKeysFile?: string | undefined;
+  readonly sandbox?: boolean | undefined;
 }
 
 /** `--unseal-keys-file`. */
@@ -66,6 +67,11 @@ export function unsealKeysOption(): Option {
     '--unseal-keys-file <path>',
     'for a Shamir seal: unseal keys, one to a line or as bao operator init printed them; default: ask',
   );
+}
+
+/** `--sandbox`. */
+export function sandboxOption(): Option {
+  return new Option('--sandbox', 'read the backup in a temporary OpenBao instead of decrypting it directly');
 }
 
 /** The value of {@link operatorNamespaceOption}. */

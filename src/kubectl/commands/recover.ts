@@ -29,13 +29,20 @@ import { failureFrom, type Progress } from '../jobs/wait-for-job.ts';
 import { withLiveServer } from '../live/session.ts';
 import { logAttention } from '../render/attention.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
-import { asOfFlags, asOfOption, unsealKeysOption, type AsOfFlag, type UnsealKeysFlag } from './flags.ts';
+import {
+  asOfFlags,
+  asOfOption,
+  sandboxOption,
+  unsealKeysOption,
+  type AsOfFlag,
+  type OpenFlags,
+} from './flags.ts';
 import { clusterArgument, newCommand, type Context } from './context.ts';
 import { administratorLogin } from './recover-login.ts';
 import { repeatCommand } from './repeat.ts';
 
 /** The flags of `recover`. */
-export interface RecoverOptions extends AsOfFlag, CopyFlag, FolderFlags, UnsealKeysFlag {
+export interface RecoverOptions extends AsOfFlag, CopyFlag, FolderFlags, OpenFlags {
   readonly before?: string | undefined;
   readonly backup?: string | undefined;
 }
@@ -97,6 +104,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
     .addOption(asOfOption())
     .addOption(copyOption())
     .addOption(unsealKeysOption())
+    .addOption(sandboxOption())
     .option('--secret-version <number>', 'version to recover, also from an older backup; default: the latest')
     .option('--file <path>', 'write its values to a new JSON file instead of OpenBao')
     .option('--yes', 'do not ask for confirmation')
@@ -115,6 +123,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
             log,
             signal,
             copy: options.copy,
+            sandbox: options.sandbox,
             unsealKeys,
             commandFor,
           }),

@@ -1,15 +1,18 @@
 import type { ChoiceView } from '../../api/candidates.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { readReport, type ReportedResult } from '../../api/report.ts';
+import { SETTINGS } from '../../api/settings.ts';
 import type { UnsealKeySource } from '../../api/unseal-keys.ts';
 import { Failure, FAILURES } from '../../base/failure.ts';
-import type { Stored } from '../../kube/object.ts';
+import { note } from '../../base/words.ts';
+import type { Job } from '../../kube/kinds.ts';
+import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { EXECUTOR, executorIn } from '../../health/job-failure.ts';
 import type { Access } from '../connection/access.ts';
 import { runKubectl } from '../connection/kubectl.ts';
 import { choiceHint } from '../state/candidates.ts';
 import { findRehearsalCronJob } from '../state/cron-jobs.ts';
-import { adHocJob, stampOf, withJob } from './ad-hoc-job.ts';
+import { adHocJob, stampOf, withCommand, withJob } from './ad-hoc-job.ts';
 import { withCopy, type CopyFlag } from './use-copy.ts';
 import { failureFrom, untilRuns, untilTurnOf, type Progress } from './wait-for-job.ts';
 
@@ -30,6 +33,8 @@ const IDLE = [
 /** How a command runs in the pod. */
 export interface ExecOptions extends Progress, CopyFlag {
   readonly unsealKeys: UnsealKeySource;
+  /** Whether the executor is to read the backup in a sandbox. */
+  readonly sandbox?: boolean | undefined;
   /** The user's command with a candidate in place of `latest`. */
   readonly commandFor: ChoiceView['commandFor'];
 }
@@ -46,12 +51,13 @@ export async function execInSandboxPod(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   [command, ...args]: readonly [string, ...string[]],
-  { log, signal, copy, unsealKeys, commandFor }: ExecOptions,
+  { log, signal, copy, unsealKeys, sandbox, commandFor }: ExecOptions,
 ): Promise<Readonly<Record<string, unknown>>> {
   const cronJob = await findRehearsalCronJob(access, cluster);
   // The name of a Job has at most 63 characters.
   const name = `${cluster.metadata.name.slice(0, 44)}-recover-${stampOf(new Date())}`;
-  const manifest = adHocJob(cronJob, name, DEADLINE_SECONDS, { command: IDLE, args: [] });
+  const idle = adHocJob(cronJob, name, DEADLINE_SECONDS, { command: IDLE, args: [] });
+  const manifest = sandbox === true ? withSandbox(idle) : idle;
   const wanted = withCopy(manifest, cluster, { copy });
   const wait = { log, signal, startTimeout: START_TIMEOUT };
   await untilTurnOf(access, wanted, wait);
@@ -64,7 +70,9 @@ export async function execInSandboxPod(
       // Keep the report out of the pod's termination message.
       const flags = ['--output=json', '--report-file=/dev/null', ...file];
       const ended = await runKubectl([...target, command, ...flags, ...args], signal, input);
-      return { ...ended, report: readReport(ended.output) };
+      const report = readReport(ended.output);
+      for (const text of report?.sandboxNotes ?? []) log(note(text));
+      return { ...ended, report };
     };
     const first = await exec();
     const needed = first.report?.unsealKeysNeeded;
@@ -75,6 +83,12 @@ export async function execInSandboxPod(
     const view = { now: new Date(), commandFor };
     throw (report && reportedFailure(report, view)) ?? failureWithoutReport(code, errors, image);
   });
+}
+
+/** By its variable: older executors always use a sandbox, and ignore that, but would refuse the flag. */
+export function withSandbox(job: KubeManifest<Job>): KubeManifest<Job> {
+  const env = [...(executorIn(job)?.env ?? []), { name: SETTINGS.sandbox.env, value: 'true' }];
+  return withCommand(job, DEADLINE_SECONDS, { env });
 }
 
 /** The failure in a report. Its candidates get the reader's commands: the executor does not know the user's flags. */

@@ -5,24 +5,24 @@ import type { Found, RecoveredFolder } from '../../../api/recovered-folder.ts';
 import { requireFolderFlags, type FolderFlags } from '../../../recovery/recover-folder.ts';
 import { Failure, type FailureCode } from '../../../base/failure.ts';
 import { writePrivateFile } from '../../../base/new-file.ts';
-import { sandboxOpener, type SettingsFor } from '../../operations/open-backup.ts';
+import type { BackupOpener, WithBackup } from '../../operations/open-backup.ts';
 import { searchFolder, searchSecret } from '../../operations/recover/recover.ts';
 import { backupsToSearch, findPreRestore } from '../../operations/recover/backups.ts';
 import { rollbackOf } from '../../operations/recover/discarded.ts';
 import type { SearchInput } from '../../operations/recover/search.ts';
 import { LATEST } from '../../repository/select.ts';
+import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { candidatesOf, openSource } from '../backup-source.ts';
 import {
   LOCATION_SETTINGS,
-  SANDBOX_SETTINGS,
+  OPEN_SETTINGS,
   SERVER_SETTINGS,
   STORE_SETTINGS,
   type Command,
   type CommandInput,
   type CommandResult,
 } from '../command.ts';
-import { sandboxSettingsFor } from '../sandbox-settings.ts';
 import { runRecoverFolder } from './recover-folder.ts';
 
 /** `recover`: gets a secret or a folder out of a backup. */
@@ -30,7 +30,7 @@ export const recoverCommand: Command = {
   name: 'recover',
   summary: 'get a secret, a folder or a KV engine out of a backup',
   details:
-    'Opens the latest backup that has the path in a sandbox (an OpenBao without a network). For one secret, it shows the versions ' +
+    'Opens the latest backup that has the path, with --seal-file or unseal keys. For one secret, it shows the versions ' +
     'without their values, and writes one to --file. With --recursive, it shows a plan, asks, and writes to the server at --address. ' +
     'The path is relative to BAO_NAMESPACE.',
   argument: { name: 'path', description: 'path of the secret or folder, as bao kv get takes it' },
@@ -38,7 +38,7 @@ export const recoverCommand: Command = {
     ...STORE_SETTINGS,
     ...LOCATION_SETTINGS,
     ...LATEST_SETTINGS,
-    ...SANDBOX_SETTINGS,
+    ...OPEN_SETTINGS,
     ...SERVER_SETTINGS,
   ],
   options: [
@@ -102,7 +102,7 @@ export const recoverCommand: Command = {
     },
   ],
   asks: (options) => options.recursive === true && options.file === undefined,
-  run: (input) => {
+  run: async (input) => {
     const flags = input.options as FolderFlags;
     requireFolderFlags(flags);
     if (flags.yes === true && flags.recursive !== true) {
@@ -110,22 +110,24 @@ export const recoverCommand: Command = {
         hint: 'One secret is not written to the server. Use --file=NEW-FILE instead, and run the command that it prints.',
       });
     }
-    const settingsFor = sandboxSettingsFor(input);
-    const search = (path: string): Promise<Found> => searchSource(input, settingsFor, path);
-    if (flags.recursive !== true || input.options.for !== undefined) return runRecover(input, search);
+    const opener = backupOpener(input);
+    const search = (path: string): Promise<Found> => searchSource(input, opener, path);
+    if (flags.recursive !== true || input.options.for !== undefined)
+      return withNotesOf(opener, await runRecover(input, search));
     const path = secretPath(namespaceIn(input.env), input.argument);
     const find = async (): Promise<RecoveredFolder> => {
       const result = await search(path);
       if ('folder' in result) return result.folder;
       throw failureOf(result);
     };
-    return runRecoverFolder(input, flags, find, (backup) =>
+    const result = await runRecoverFolder(input, flags, find, (backup) =>
       searchSource(
         { ...input, options: { ...input.options, backup, before: undefined, fallback: undefined } },
-        settingsFor,
+        opener,
         path,
       ),
     );
+    return withNotesOf(opener, result);
   },
 };
 
@@ -177,14 +179,14 @@ function requireJwe(format: unknown): void {
   );
 }
 
-async function searchSource(input: CommandInput, settingsFor: SettingsFor, path: string): Promise<Found> {
+async function searchSource(input: CommandInput, opener: BackupOpener, path: string): Promise<Found> {
   const { options, log, signal } = input;
   const { backup, fallback, secretVersion } = options;
   await using source = await openSource({ ...input, argument: typeof backup === 'string' ? backup : LATEST });
   const { repository, reader, selector } = source;
   const last = typeof fallback === 'string' ? fallback : undefined;
   const backups = candidatesOf(source, (stored) => backupsToSearch(stored, selector, last, signal), signal);
-  const withBackup = sandboxOpener(reader, settingsFor, input);
+  const withBackup: WithBackup = (facts, scope, read) => opener.open({ facts, reader }, scope, read);
   const findReplaced: SearchInput['findReplaced'] = async (mayHave) =>
     repository && (await findPreRestore(repository, selector, signal, mayHave));
   const isNamed = selector.wanted !== LATEST;

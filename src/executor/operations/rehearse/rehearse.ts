@@ -6,14 +6,9 @@ import { requireChecksumKey } from '../../inspect/checksum-key.ts';
 import { examineSandbox, type Rehearsal } from '../../inspect/examine-sandbox.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
-import {
-  disabledSealAdvice,
-  openWithEitherSeal,
-  warnOfForm,
-  type SandboxCandidate,
-  type SandboxSettings,
-  type SettingsFor,
-} from '../open-backup.ts';
+import type { SandboxCandidate } from '../open-backup.ts';
+import { openWithEitherSeal, warnOfForm } from '../open-sandbox.ts';
+import { disabledSealAdvice, type SandboxSettings, type SettingsFor } from '../open-settings.ts';
 import { sentences, words, type Words } from '../../../base/words.ts';
 import { withKey, nameOf, nameToRestore } from '../../../archive/backup-names.ts';
 
@@ -24,7 +19,7 @@ export interface RehearsalInput {
   readonly reader: SnapshotReader;
   /** The newest backup first: an older one is used only if the one before it is damaged. */
   readonly backups: AsyncIterable<SandboxCandidate>;
-  readonly settingsFor: SettingsFor;
+  readonly settingsFor: SettingsFor<SandboxSettings>;
   /** Path of a secret that has to be there. */
   readonly secret: string | undefined;
   /** The user's namespace, in which `secret` is looked for too. */
@@ -103,7 +98,7 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
     ({ sandbox } = opened);
     seconds = Math.round(performance.now() - began) / 1_000;
     requireFacts(manifest, sandbox.archive);
-    warnOfForm(sandbox, log);
+    warnOfForm(sandbox.archive, log);
     requireChecksumKey(sandbox.archive, used);
     if (sandbox.open !== undefined) level = 3;
     const { product, version } = await sandbox.node.health(signal);

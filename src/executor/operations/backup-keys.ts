@@ -1,0 +1,123 @@
+/** From the seal or the unseal keys of a backup to the keys that the reader takes. */
+import { requireFacts, type BackupFacts } from '../../archive/facts.ts';
+import { keysDoNotOpen, type UnsealKeys } from '../../api/unseal-keys.ts';
+import { asFailure } from '../../base/failure.ts';
+import { UnknownLayout } from '../../reader/failures.ts';
+import { decryptRootKey, opensKeyring, type Keys } from '../../reader/keys.ts';
+import type { Seal } from '../../sandbox/seal-configuration.ts';
+import { staticKeysOf } from '../../sandbox/static-keys.ts';
+import { wrongStaticKey } from '../../sandbox/wrong-key.ts';
+import { sealKeyId } from '../../archive/seal.ts';
+import { words } from '../../base/words.ts';
+import { readFactsAndKeys, storedRootKeyIn } from '../inspect/snapshot-facts.ts';
+import type { SnapshotReader } from '../repository/snapshot-reader.ts';
+import { withEitherSeal, type SandboxSettings, type SealSettings } from './open-settings.ts';
+
+/** A backup, and where it is read from. */
+export interface BackupToOpen {
+  readonly facts: BackupFacts;
+  readonly reader: SnapshotReader;
+}
+
+/** The keys of a backup. Those of a static seal may be wrong: only reading shows that. */
+export interface FoundKeys {
+  readonly keys: Keys;
+  /** The settings with the seal that they are from. */
+  readonly used: SealSettings;
+  /** The IDs of static keys. */
+  readonly ids?: readonly string[];
+}
+
+/** What finding keys needs. */
+export interface KeyFinderInput {
+  /**
+   * The settings of a sandbox for a backup. It is called only when a temporary server is about to start.
+   * @throws {Failure} `config` if this machine lacks the program or the room
+   */
+  readonly sandboxFor: (facts: BackupFacts, seal: SealSettings) => SandboxSettings;
+  readonly signal: AbortSignal;
+}
+
+/** Finds the keys of backups, and remembers the root keys for which it had to ask a seal. */
+export class KeyFinder {
+  readonly #input: KeyFinderInput;
+  readonly #rootKeys: Buffer[] = [];
+
+  constructor(input: KeyFinderInput) {
+    this.#input = input;
+  }
+
+  /**
+   * @param settings has a seal or unseal keys
+   * @throws {Failure} `config` for wrong unseal keys, and `rehearsal-failed` if a seal does not open the backup; that of the damage if it
+   *   has any; {@link UnknownLayout}
+   */
+  async find(backup: BackupToOpen, settings: SealSettings): Promise<FoundKeys> {
+    const { seal, unsealKeys, disabled } = settings;
+    if (seal?.type === 'static' && disabled === undefined) return staticKeys(settings);
+    const { facts, reader } = backup;
+    const { signal } = this.#input;
+    const { rootKey, keyring } =
+      settings.stored ?? (await readFactsAndKeys(facts.key, await reader.read(facts.key, signal))).stored;
+    if (rootKey === undefined || keyring === undefined)
+      throw new UnknownLayout('has no stored root key or no keyring where they are expected');
+    if (unsealKeys !== undefined)
+      return { keys: await this.#combine(backup, unsealKeys, rootKey), used: settings };
+    const known = this.#rootKeys.filter((key) => opensKeyring(keyring, key));
+    if (known.length > 0) return { keys: { rootKeys: known }, used: settings };
+    return withEitherSeal(settings, signal, async (used) =>
+      seal?.type === 'static' ? provenStaticKeys(used, rootKey) : this.#migrate(backup, used),
+    ).catch(async (error: unknown) => {
+      if (asFailure(error).code === 'rehearsal-failed') await requireWhole(backup, signal);
+      throw error;
+    });
+  }
+
+  async #combine(backup: BackupToOpen, given: UnsealKeys, stored: Buffer): Promise<Keys> {
+    const { signal } = this.#input;
+    const { combineShares } = await import('../../reader/shamir.ts');
+    const combined = await combineShares(given, stored, signal);
+    if (combined !== undefined) return { sealKeys: [combined.sealKey] };
+    await requireWhole(backup, signal);
+    throw keysDoNotOpen(given);
+  }
+
+  async #migrate({ facts, reader }: BackupToOpen, used: SealSettings): Promise<FoundKeys> {
+    const { sandboxFor, signal } = this.#input;
+    const { migrateAlone } = await import('../../sandbox/migrate-alone.ts');
+    const seal = used.seal as Seal;
+    const chunks = () => reader.read(facts.key, signal);
+    // The server gets only the keys, so it needs no room for the data.
+    const { entries, unsealKey } = await Promise.try(() =>
+      migrateAlone({ ...sandboxFor({ ...facts, bytes: 0 }, used), seal, chunks, signal }),
+    ).catch((error: unknown) => {
+      const failure = asFailure(error);
+      if (failure.code !== 'config') throw error;
+      const message = words`a temporary server has to ask the ${seal.type} seal for the root key: ${failure.words}`;
+      throw failure.with({ message, cause: error });
+    });
+    const stored = storedRootKeyIn(entries);
+    const rootKey = stored && decryptRootKey(stored, Buffer.from(unsealKey, 'hex'));
+    if (rootKey === undefined)
+      throw new UnknownLayout('has a root key that its server stores in an unknown way');
+    this.#rootKeys.push(rootKey);
+    return { keys: { rootKeys: [rootKey] }, used };
+  }
+}
+
+function staticKeys(used: SealSettings): Required<FoundKeys> {
+  const keys = used.seal === undefined ? [] : staticKeysOf(used.seal, used.env);
+  return { keys: { sealKeys: keys.map(({ bytes }) => bytes) }, used, ids: keys.map(({ id }) => id) };
+}
+
+/** Beside a disabled seal, only the stored root key shows which of the two opens a backup. */
+function provenStaticKeys(used: SealSettings, stored: Buffer): FoundKeys {
+  const found = staticKeys(used);
+  if (found.keys.sealKeys?.some((key) => decryptRootKey(stored, key) !== undefined)) return found;
+  throw wrongStaticKey({ sealKeyId: sealKeyId(stored) }, found.ids);
+}
+
+/** Damage to the stored keys looks like a wrong key. */
+async function requireWhole({ facts, reader }: BackupToOpen, signal: AbortSignal): Promise<void> {
+  requireFacts(facts, await reader.verify(facts.key, { signal }));
+}

@@ -1,0 +1,57 @@
+/** What opening a backup takes from the settings. */
+import type { BackupFacts } from '../../archive/facts.ts';
+import { asFailure } from '../../base/failure.ts';
+import { words } from '../../base/words.ts';
+import type { SandboxInput } from '../../sandbox/sandbox.ts';
+import type { StoredKeys } from '../inspect/snapshot-facts.ts';
+import type { SnapshotReader } from '../repository/snapshot-reader.ts';
+
+/** The seal or the unseal keys of one backup. */
+export interface SealSettings extends Pick<SandboxInput, 'seal' | 'unsealKeys' | 'env'> {
+  /** How many unseal keys a backup with a Shamir seal needs. */
+  readonly threshold?: number | undefined;
+  /** Present if the beginning of the backup was read for that threshold. */
+  readonly stored?: StoredKeys | undefined;
+  /** A disabled seal of the same type, which is tried if `seal` does not open the backup. */
+  readonly disabled?: Pick<SandboxInput, 'seal' | 'env'> | undefined;
+}
+
+/** What a temporary server needs of this machine. */
+export type MachineSettings = Pick<
+  SandboxInput,
+  'program' | 'maker' | 'requireFit' | 'folder' | 'containerCommand'
+>;
+
+/** The part of a sandbox's input that comes from the settings. */
+export type SandboxSettings = SealSettings & MachineSettings;
+
+/** Gives the settings for one backup. It may ask for unseal keys. */
+export type SettingsFor<T> = (manifest: BackupFacts, reader: SnapshotReader) => Promise<T>;
+
+/**
+ * Calls `open` with the seal of the settings or, if that does not open the backup, with the disabled one.
+ * @throws {Failure} that of the first seal
+ */
+export async function withEitherSeal<S extends SealSettings, T>(
+  settings: S,
+  signal: AbortSignal,
+  open: (used: S) => Promise<T>,
+): Promise<T> {
+  try {
+    return await open(settings);
+  } catch (error) {
+    const failure = asFailure(error);
+    if (settings.disabled === undefined || failure.code !== 'rehearsal-failed') throw error;
+    return open({ ...settings, ...settings.disabled }).catch((other: unknown) => {
+      signal.throwIfAborted();
+      const both = words`${failure.words}. Nor did the disabled seal open it: ${asFailure(other).words}`;
+      throw failure.with({ message: both, cause: error });
+    });
+  }
+}
+
+/** What to know about a backup that only a disabled seal opens; undefined for any other. */
+export function disabledSealAdvice({ seal }: SealSettings): string | undefined {
+  if (seal?.replacedBy === undefined) return undefined;
+  return `keep the disabled ${seal.type} seal, with which a restore needs --force and a migration`;
+}
