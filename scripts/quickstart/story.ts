@@ -7,19 +7,13 @@ const KEYS = `--unseal-keys-file=${UNSEAL_KEYS}`;
 
 /** From an empty server to the recovered secret, which the last command prints. */
 export function storyFor(server: ServerName, platform: NodeJS.Platform): Chapter[] {
-  const [check, bringBack]: [Chapter, Chapter] =
+  const check: Chapter =
     platform === 'linux'
       ? [
-          [
-            'Rehearse a restore: a second server without a network opens the backup, and reads the secret',
-            `backup-executor rehearse ${STORE} ${KEYS} --secret=secret/greeting`,
-          ],
-          ['Recover what is missing', `backup-executor recover secret/ --recursive --yes ${STORE} ${KEYS}`],
+          'Rehearse a restore: a second server without a network opens the backup, and reads the secret',
+          `backup-executor rehearse ${STORE} ${KEYS} --secret=secret/greeting`,
         ]
-      : [
-          ['Verify the stored backup (a rehearsal needs Linux)', `backup-executor verify ${STORE}`],
-          ['Restore the whole backup (recover needs Linux)', `backup-executor restore latest ${STORE}`],
-        ];
+      : ['Verify the stored backup (a rehearsal needs Linux)', `backup-executor verify ${STORE}`];
   return [
     [
       'Write a secret',
@@ -29,7 +23,7 @@ export function storyFor(server: ServerName, platform: NodeJS.Platform): Chapter
     ['Back up into a folder', 'mkdir backups', `backup-executor backup ${STORE}`],
     check,
     ['Delete the secret', `${server} kv delete secret/greeting`, `! ${server} kv get secret/greeting`],
-    bringBack,
+    ['Recover what is missing', `backup-executor recover secret/ --recursive --yes ${STORE} ${KEYS}`],
     ['Read the secret', `${server} kv get -field=value secret/greeting`],
   ];
 }
