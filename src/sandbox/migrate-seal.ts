@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { SERVER_ENV } from '../api/cluster/rehearsal.ts';
+import { SERVER_ENV } from '../api/sandbox.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import { KEY_ENTRIES, readCoreEntries } from './core-entries.ts';
 import { initializeWithSeal, makeRootToken, sendSnapshot, takeSnapshot } from './requests.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { SERVER_ENV } from '../api/cluster/rehearsal.ts';
+import { SERVER_ENV } from '../api/sandbox.ts';
 import { words, field, byPlace, type Words } from '../base/words.ts';
 
 /** How the servers of a cluster unseal themselves. */

@@ -17,12 +17,6 @@ const secretPath = withRules(
 /** The only seal of members that a rehearsal pod cannot use: the library of the device is in the image of the members. */
 export const DEVICE_SEAL = 'pkcs11';
 
-/** Disk space to reserve, as a multiple of the backup size. A sandbox and its spool were measured at up to 3.9. */
-export const SPACE_FACTOR = 5;
-
-/** Variables with this prefix are passed to the sandbox without it: the seal may need other credentials than the store. */
-export const SERVER_ENV = 'REHEARSAL_ENV_';
-
 /** `spec.backup.rehearsal` of an OpenBaoCluster. */
 export const rehearsalSchema = z.object({
   schedule: schedule(

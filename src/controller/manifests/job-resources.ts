@@ -1,5 +1,6 @@
 import type { BackupSpec } from '../../api/cluster/backup.ts';
-import { SPACE_FACTOR, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
+import type { RehearsalSpec } from '../../api/cluster/rehearsal.ts';
+import { SPACE_FACTOR } from '../../api/sandbox.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { parseBytes } from '../../base/units.ts';
 import type { Pod } from '../../kube/kinds.ts';

@@ -1,5 +1,6 @@
 import { withDigest } from '../model/job-digest.ts';
-import { rehearsalSchema, SERVER_ENV } from '../../api/cluster/rehearsal.ts';
+import { rehearsalSchema } from '../../api/cluster/rehearsal.ts';
+import { SERVER_ENV } from '../../api/sandbox.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import type { CronJob, Job, ServiceAccount } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';

@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { SERVER_ENV } from '../../api/cluster/rehearsal.ts';
+import { SERVER_ENV } from '../../api/sandbox.ts';
 import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
 import { shellWord } from '../../base/shell.ts';
 import { withoutPassword } from '../../base/urls.ts';

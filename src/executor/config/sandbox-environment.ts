@@ -1,4 +1,4 @@
-import { SERVER_ENV } from '../../api/cluster/rehearsal.ts';
+import { SERVER_ENV } from '../../api/sandbox.ts';
 import type { Settings } from '../../api/settings.ts';
 import { variablesOf, type Seal } from '../../sandbox/seal-configuration.ts';
 import { withoutLastSlash } from './server-addresses.ts';

@@ -2,7 +2,7 @@ import { accessSync, constants, existsSync, readdirSync, realpathSync, statSync 
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import * as z from 'zod';
-import { SERVER_ENV } from '../../api/cluster/rehearsal.ts';
+import { SERVER_ENV } from '../../api/sandbox.ts';
 import { baoVariable } from '../../base/environment.ts';
 import { asFailure, Failure, messageOf } from '../../base/failure.ts';
 import { readText } from '../../base/given-text.ts';

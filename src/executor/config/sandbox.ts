@@ -1,7 +1,7 @@
 import { existsSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { SPACE_FACTOR } from '../../api/cluster/rehearsal.ts';
+import { SPACE_FACTOR } from '../../api/sandbox.ts';
 import { programName } from '../../api/product.ts';
 import type { Settings } from '../../api/settings.ts';
 import { Failure, messageOf } from '../../base/failure.ts';

@@ -23,7 +23,6 @@ import {
   type CommandInput,
   type CommandResult,
 } from '../command.ts';
-import { runRecoverFolder } from './recover-folder.ts';
 
 /** `recover`: gets a secret or a folder out of a backup. */
 export const recoverCommand: Command = {
@@ -115,6 +114,8 @@ export const recoverCommand: Command = {
     if (flags.recursive !== true || input.options.for !== undefined)
       return withNotesOf(opener, await runRecover(input, search));
     const path = secretPath(namespaceIn(input.env), input.argument);
+    // Only this needs the client of the live server.
+    const { runRecoverFolder } = await import('./recover-folder.ts');
     const find = async (): Promise<RecoveredFolder> => {
       const result = await search(path);
       if ('folder' in result) return result.folder;
