@@ -91,7 +91,11 @@ test.concurrent(
       seal: `seal "transit" { address = "${shamir.address}", token = "${shamir.token}", key_name = "seal", mount_path = "transit/" }`,
     });
     const store = ['--provider=file', `--bucket=${folder().address}`, '--cluster=transit'];
-    for (const change of ['write secret/db value=kept', 'delete secret/db', 'write secret/other value=new']) {
+    for (const change of [
+      'write secret/db value=kept',
+      'delete secret/db; bao write -f sys/rotate/root',
+      'write secret/other value=new',
+    ]) {
       await server.shell(`bao ${change}`);
       expect(await server.execute('backup', ...store)).toMatchObject({ exitCode: 0 });
     }
@@ -106,7 +110,7 @@ test.concurrent(
     const { exitCode, output } = await server.execute(...args, `--server-binary=${at('counted')}`);
     expect([exitCode, output.match(/looking into/g)?.length]).toEqual([0, 3]);
     expect(JSON.parse(await server.shell('cat /tmp/transit.json'))).toEqual({ value: 'kept' });
-    // A migration starts its server twice.
-    expect(await server.shell('wc -l </tmp/starts')).toBe('2\n');
+    // The three backups have two root keys, and a migration starts its server twice.
+    expect(await server.shell('wc -l </tmp/starts')).toBe('4\n');
   },
 );

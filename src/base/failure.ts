@@ -57,7 +57,7 @@ export const FAILURES = {
   },
   'rehearsal-failed': {
     exit: 44,
-    means: 'the backup is complete, but the sandbox could not open it',
+    means: 'the backup is complete, but the seal or the sandbox could not open it',
   },
   'network-open': {
     exit: 45,
