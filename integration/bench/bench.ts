@@ -2,6 +2,7 @@
  * Measures the executor beside the plain way with `curl` and `bao`: `make bench`, or `node integration/bench/bench.ts WORD…` for
  * the rows that have all these words. `a,b` stands for either word. `--rounds=N` sets how often a row runs, and
  * `--baseline=FILE` adds rows for another bundle of the executor. `--large-secrets` fills servers with those instead of small entries.
+ * `--keep=FOLDER` copies the backups of the `read` rows there, for profiling.
  */
 import { mkdtempDisposable } from 'node:fs/promises';
 import { cpus, loadavg, tmpdir } from 'node:os';
@@ -16,6 +17,7 @@ import { script } from '../../scripts/script.ts';
 import { benchCopies } from './copies.ts';
 import { benchHistory } from './history.ts';
 import type { Usage } from './measure.ts';
+import { benchReading } from './reading.ts';
 import { measureExecutor, type Bench } from './setup.ts';
 import { printHeader, printRow, USAGE_COLUMNS, usageCells } from './table.ts';
 import { benchTransfers } from './transfers.ts';
@@ -35,6 +37,7 @@ async function main(): Promise<void> {
     allowPositionals: true,
     options: {
       baseline: { type: 'string' },
+      keep: { type: 'string' },
       rounds: { type: 'string' },
       'large-secrets': { type: 'boolean' },
     },
@@ -54,10 +57,12 @@ async function main(): Promise<void> {
     isSelected: (name) => words.every((word) => word.split(',').some((one) => name.split(' ').includes(one))),
     hasLargeSecrets: values['large-secrets'] === true,
     rounds: values.rounds === undefined ? undefined : Number(values.rounds),
+    keep: values.keep,
   };
   const machine = `${cpus().length} × ${cpus()[0]?.model ?? 'unknown'}, load ${loadavg()[0]?.toFixed(1)}`;
   process.stdout.write(`Node ${process.version}, ${IMAGES.openbao}, ${machine}\n`);
-  for (const section of [benchStart, benchTransfers, benchCopies, benchHistory]) await section(bench);
+  for (const section of [benchStart, benchTransfers, benchReading, benchCopies, benchHistory])
+    await section(bench);
 }
 
 await script(main);

@@ -23,6 +23,8 @@ export interface Bench {
   readonly hasLargeSecrets: boolean;
   /** Overrides how often each row runs. */
   readonly rounds: number | undefined;
+  /** A folder that gets copies of the backups that are read. */
+  readonly keep: string | undefined;
 }
 
 /** Name of the cluster in all object keys. */

@@ -15,13 +15,18 @@ export function printHeader(...columns: readonly string[]): void {
   printRow(...columns.map(() => '---'));
 }
 
-/** The median of each figure over several rounds. */
+/** The median of one figure over several rounds. */
+export function median(rounds: readonly Usage[], figure: keyof Usage): number {
+  return (
+    rounds.map((usage) => usage[figure]).sort((a, b) => a - b)[Math.floor(rounds.length / 2)] ?? Number.NaN
+  );
+}
+
+/** The median of each figure. */
 export function usageCells(rounds: readonly Usage[]): string[] {
-  const median = (figure: keyof Usage): number =>
-    rounds.map((usage) => usage[figure]).sort((a, b) => a - b)[Math.floor(rounds.length / 2)] ?? Number.NaN;
   return [
-    median('seconds').toFixed(2),
-    median('cpuSeconds').toFixed(2),
-    (median('peakBytes') / 2 ** 20).toFixed(0),
+    median(rounds, 'seconds').toFixed(2),
+    median(rounds, 'cpuSeconds').toFixed(2),
+    (median(rounds, 'peakBytes') / 2 ** 20).toFixed(0),
   ];
 }

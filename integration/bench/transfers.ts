@@ -4,8 +4,7 @@ import { Folder } from '../servers/folder.ts';
 import { MinioServer } from '../servers/minio.ts';
 import type { StoreServer } from '../servers/store-server.ts';
 import { step } from '../../scripts/progress.ts';
-import { commandsOf, type Command } from './commands.ts';
-import type { Usage } from './measure.ts';
+import { commandsOf, measureInTurn, type Command } from './commands.ts';
 import { createSetup, type Bench, type Setup } from './setup.ts';
 import { generatedSource, realSource } from './sources.ts';
 import { printHeader, printRow, USAGE_COLUMNS, usageCells } from './table.ts';
@@ -40,7 +39,7 @@ function supports({ bytes, level }: Snapshot, store: string, { stores, needs }: 
   return (stores?.includes(store) ?? true) && (needs === undefined || level === undefined);
 }
 
-/** Measures backups, restores, rehearsals and recoveries, each beside the plain way with `curl` and `bao`. */
+/** Measures backups, restores and rehearsals, each beside the plain way with `curl` and `bao`. */
 export async function benchTransfers(bench: Bench): Promise<void> {
   const commands = commandsOf(bench);
   const plan = SNAPSHOTS.flatMap((snapshot) => {
@@ -81,17 +80,4 @@ async function createMissingBackups(
     const isNeeded = selected.some(({ needs }) => needs === command.name);
     if (isNeeded && !selected.includes(command)) await command.run(setup);
   }
-}
-
-/** Alternates the commands, so that a change in the machine's load affects all of them. */
-async function measureInTurn(
-  commands: readonly Command[],
-  setup: Setup,
-  rounds: number,
-): Promise<Map<string, Usage[]>> {
-  const results = new Map(commands.map(({ name }): [string, Usage[]] => [name, []]));
-  for (let round = 0; round < rounds; round += 1) {
-    for (const { name, run } of commands) results.get(name)?.push(await run(setup));
-  }
-  return results;
 }
