@@ -10,7 +10,7 @@ import type { BackupInput } from '../../src/reader/read-backup.ts';
 import { combineShares } from '../../src/reader/shamir.ts';
 import { readBeginning } from '../../src/sandbox/core-entries.ts';
 import { send } from '../servers/http.ts';
-import { startAlone, type ServerProgram } from '../servers/openbao.ts';
+import { startAlone, type OpenBaoNode as Container, type ServerProgram } from '../servers/openbao.ts';
 import { until } from '../servers/until.ts';
 
 /** Which server, with which seal. Vault has no static seal. */
@@ -41,11 +41,11 @@ const AUDIT = {
 export class OracleServer implements AsyncDisposable {
   readonly kind: ServerKind;
   readonly #node: OpenBaoNode;
-  readonly #container: AsyncDisposable;
+  readonly #container: Container;
   #token = '';
   #shares: readonly string[] = [];
 
-  private constructor(kind: ServerKind, container: AsyncDisposable & { readonly address: string }) {
+  private constructor(kind: ServerKind, container: Container) {
     this.kind = kind;
     this.#container = container;
     this.#node = new OpenBaoNode({ timeout: 60_000 }, container.address);
@@ -65,8 +65,7 @@ export class OracleServer implements AsyncDisposable {
     const made = await server.write<{ root_token: string; keys: string[] }>('sys/init', shares);
     server.#token = made.root_token;
     if (seal === 'shamir') server.#shares = made.keys;
-    for (const key of server.#enoughShares()) await server.write('sys/unseal', { key });
-    await until('the server is active', async () => (await container.state()) === 'active');
+    await server.#unseal();
     return server;
   }
 
@@ -104,6 +103,12 @@ export class OracleServer implements AsyncDisposable {
     }
   }
 
+  /** Seals and unseals a Shamir seal, so that the server forgets what it has only in memory. */
+  async reload(): Promise<void> {
+    await this.write('sys/seal');
+    await this.#unseal();
+  }
+
   /** @param later milliseconds that are added to its time, so that no test has to wait for a version to expire */
   async snapshot(later = 0): Promise<Snapshot> {
     const headers = { 'x-vault-token': this.#token };
@@ -123,6 +128,8 @@ export class OracleServer implements AsyncDisposable {
     const backup = sandboxBackup(login, { clusterId, time });
     return {
       ...backup,
+      // OpenBao lists them in a random order.
+      namespaces: async (parent) => (await backup.namespaces(parent)).toSorted(),
       // An undelete would move the end of a version that has yet to expire.
       readVersion: (secret, version, state) =>
         backup.readVersion(
@@ -136,6 +143,11 @@ export class OracleServer implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#node.close();
     await this.#container[Symbol.asyncDispose]();
+  }
+
+  async #unseal(): Promise<void> {
+    for (const key of this.#enoughShares()) await this.write('sys/unseal', { key });
+    await until('the server is active', async () => (await this.#container.state()) === 'active');
   }
 
   async #sealKeyFor(storedRootKey: Buffer): Promise<Buffer> {

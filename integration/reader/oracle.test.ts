@@ -1,6 +1,7 @@
 /** The real servers are the reader's oracle. `ORACLE_SEED` gives them other secrets. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { UnreadableEntry, type OpenedBackup, type Scope } from '../../src/archive/opened-backup.ts';
+import { forEachConcurrently } from '../../src/base/concurrently.ts';
 import { parseExactJson } from '../../src/base/json.ts';
 import { Random } from '../../src/base/testing/oracle.ts';
 import { compareContents, contentsOf, type Contents } from '../../src/executor/inspect/compare.ts';
@@ -12,6 +13,7 @@ import { decryptRootKey, type Keys } from '../../src/reader/keys.ts';
 import { readBackup } from '../../src/reader/read-backup.ts';
 import { readPair } from '../../src/reader/read-pair.ts';
 import { shared } from '../servers/shared.ts';
+import { until } from '../servers/until.ts';
 import { Agreement, pathOf, remembering, sortedByKey } from './agreement.ts';
 import { asTheApiShows } from './api-view.ts';
 import { inventoryOf, type Inventory } from './inventory.ts';
@@ -116,7 +118,7 @@ describe.each([
     );
     const states: string[] = [];
     for (const namespace of inventory.namespaces) {
-      await same('namespaces', namespace, async (one) => (await one.namespaces(namespace)).toSorted());
+      await same('namespaces', namespace, (one) => one.namespaces(namespace));
       for (const name of await server.namespaces(namespace)) {
         await same('namespaceState', namespace + name, (one) => one.namespaceState(namespace, name));
         states.push(await server.namespaceState(namespace, name));
@@ -214,7 +216,7 @@ describe.each([
       await expect(open({ kind: 'everything' }, keys)).rejects.toThrow(WrongKey);
   });
 
-  // The last two tests write to the server.
+  // The remaining tests write to the server.
   test('READ-4: the reader returns what was written, also where the API rounds it or takes it for an error', async () => {
     const numbers = '{"large":9007199254740993,"price":1.10}';
     const before = Date.now();
@@ -246,7 +248,43 @@ describe.each([
     const { backup } = await readBackup(written, { kind: 'secret', path });
     await expect(findSecret(backup, path)).rejects.toThrow(UnknownLayout);
   });
+
+  test('READ-5: while an engine is upgraded or moved, a snapshot has all its secrets or an unknown layout', async () => {
+    const names = Array.from({ length: 200 }, (_, at) => `secret-${at}`).toSorted();
+    await live().write('sys/mounts/busy', { type: 'kv' });
+    await forEachConcurrently(names, (name) => live().write<undefined>(`busy/${name}`, { name }));
+    const snapshots: Snapshot[] = [];
+    const snapshotsUntilServing = (mount: string) =>
+      until(`${mount} serves`, async () => {
+        snapshots.push(await live().snapshot());
+        return live().request('GET', `${mount}/config`);
+      });
+    await live().write('sys/mounts/busy/tune', { options: { version: '2' } });
+    await snapshotsUntilServing('busy');
+    await live().write('sys/remount', { from: 'busy', to: 'calm' });
+    await snapshotsUntilServing('calm');
+    snapshots.push(await live().snapshot());
+
+    const outcomes = await Promise.all(snapshots.map((each) => namesAt(each, ['busy', 'calm'])));
+    for (const outcome of outcomes) expect([names, 'unknown layout']).toContainEqual(outcome);
+    expect(outcomes.at(-1)).toEqual(names);
+  });
 });
+
+/** The names of the secrets that can be read in some folders of a snapshot. */
+async function namesAt(snapshot: Snapshot, paths: readonly string[]): Promise<string[] | 'unknown layout'> {
+  const names: string[] = [];
+  try {
+    for (const path of paths) {
+      const found = await readFolder((await readBackup(snapshot, { kind: 'folder', path })).backup, path);
+      if ('folder' in found) names.push(...found.folder.secrets.map(({ name }) => name));
+    }
+    return names;
+  } catch (error) {
+    if (error instanceof UnknownLayout) return 'unknown layout';
+    throw error;
+  }
+}
 
 /** Secrets are read several at a time, so their times come in any order. */
 async function sortedFolder(backup: OpenedBackup, path: string): Promise<unknown> {

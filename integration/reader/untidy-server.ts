@@ -2,6 +2,7 @@
 import { VERSIONS } from '../../emulators/versions.ts';
 import { forEachConcurrently } from '../../src/base/concurrently.ts';
 import { Random } from '../../src/base/testing/oracle.ts';
+import { sleep } from '../../src/base/time.ts';
 import { isOlder } from '../../src/base/version.ts';
 import { until } from '../servers/until.ts';
 import { KvEngine } from './kv-engine.ts';
@@ -49,7 +50,8 @@ export class UntidyServer {
     await this.#addEngines();
     await this.#addOthers('');
     if (this.#isOpenBao) await this.#addNamespaces();
-    await this.#changeSecrets(8);
+    // What lasts a second must not end between the snapshot and the reading of the server.
+    await Promise.all([this.#changeSecrets(8), sleep(1_100)]);
     await this.#server.rotateBarrierKey();
     await this.#server.rotateRootKey();
     await this.#engine('upgraded').upgrade();
@@ -91,9 +93,15 @@ export class UntidyServer {
     await this.#engine('upgraded-later').upgrade();
     await this.#changeSecrets(4);
     await server.write('sys/audit/file', { type: 'file', options: { file_path: '/tmp/audit.log' } });
-    if (!this.#isOpenBao) return;
-    await server.request('DELETE', 'sys/namespaces/gone');
-    await until('the namespace is gone', async () => !(await server.request('GET', 'sys/namespaces/gone')));
+    if (this.#isOpenBao) {
+      await this.#deleteNamespace('gone');
+      await this.#deleteNamespace('reborn');
+      await server.write('sys/namespaces/reborn');
+      await (await this.#enable('reborn/', 'one', KV_1)).put('same', { in: 'both namespaces' });
+    }
+    if (server.kind.seal === 'static') return;
+    await server.reload();
+    for (const engine of this.#engines) await engine.untilReady();
   }
 
   async #addEngines(): Promise<void> {
@@ -157,7 +165,7 @@ export class UntidyServer {
 
   async #addNamespaces(): Promise<void> {
     const server = this.#server;
-    for (const name of ['team', 'team-2', 'locked', 'locked-later', 'gone'])
+    for (const name of ['team', 'team-2', 'locked', 'locked-later', 'gone', 'reborn'])
       await server.write(`sys/namespaces/${name}`, { custom_metadata: { owner: name } });
     await server.write('team/sys/namespaces/inner');
     await server.write('team/inner/sys/namespaces/team');
@@ -168,9 +176,8 @@ export class UntidyServer {
     for (const namespace of ['team/inner/team/', 'locked/', 'locked-later/below/'])
       await this.#enable(namespace, 'two', KV_2);
     await this.#addOthers('team/');
-    const gone = await this.#enable('gone/', 'one', KV_1);
-    await gone.change(3);
-    this.#engines.delete(gone);
+    await this.#enable('gone/', 'one', KV_1);
+    await (await this.#enable('reborn/', 'one', KV_1)).put('same', { in: 'both namespaces' });
     if (HAS_SEALED_NAMESPACES) await this.#addSealedNamespace();
   }
 
@@ -181,11 +188,9 @@ export class UntidyServer {
     });
     await this.#server.write(`${path}/unseal`, { key: keys[0] });
     await this.#server.write('team/sealed/sys/namespaces/below');
-    for (const namespace of ['team/sealed/', 'team/sealed/below/']) {
-      const engine = await this.#enable(namespace, 'two', KV_2);
-      await engine.change(3);
-      this.#engines.delete(engine);
-    }
+    for (const namespace of ['team/sealed/', 'team/sealed/below/'])
+      await (await this.#enable(namespace, 'two', KV_2)).change(3);
+    this.#forgetEnginesIn('team/sealed');
     await this.#server.write(`${path}/seal`);
   }
 
@@ -231,8 +236,19 @@ export class UntidyServer {
   }
 
   async #lock(namespace: string): Promise<void> {
+    this.#forgetEnginesIn(namespace);
+    await this.#server.write(`sys/namespaces/api-lock/lock/${namespace}`);
+  }
+
+  async #deleteNamespace(name: string): Promise<void> {
+    this.#forgetEnginesIn(name);
+    const path = `sys/namespaces/${name}`;
+    await this.#server.request('DELETE', path);
+    await until(`${name} is gone`, async () => (await this.#server.request('GET', path)) === undefined);
+  }
+
+  #forgetEnginesIn(namespace: string): void {
     for (const engine of this.#engines)
       if (engine.path.startsWith(`${namespace}/`)) this.#engines.delete(engine);
-    await this.#server.write(`sys/namespaces/api-lock/lock/${namespace}`);
   }
 }
