@@ -16,8 +16,11 @@ export type KvEngine = PlainEngine | VersionedEngine;
 
 /** What a scope may keep in memory. A sandbox reads more, since it has the data on disk. */
 const MAX_HELD_MIB = 1_024;
-/** The beginning of a key: its namespace unless that is the root, and its secrets engine if it has one. */
-const PLACE = /^(namespaces\/[^/]+\/)?(?:logical\/([^/]+)\/)?/;
+/**
+ * The beginning of a key: its namespace unless that is the root, and its folder if that can be large. Such a folder is that of a
+ * secrets engine, whose UUID is the last group, or has logins, leases or tokens.
+ */
+const PLACE = /^(namespaces\/[^/]+\/)?(logical\/([^/]+)\/|auth\/|sys\/(?:expire|token)\/)?/;
 
 /** Keeps those entries of a snapshot that a scope needs. A fault of one engine or namespace matters only if that is read later. */
 export class Collector {
@@ -30,8 +33,8 @@ export class Collector {
   readonly #engines = new Map<string, KvEngine | Failure>();
   /** The secrets engines of the namespace that is being read, by their UUIDs. */
   #mounts: { readonly of: NamespaceStorage; readonly byId: ReadonlyMap<string, StoredMount> } | undefined;
-  /** The beginning of the last key, if that belongs to a secrets engine; and that engine, if the scope needs it. */
-  #prefix: string | undefined;
+  /** The large folder that the last entry was in, and its engine if the scope needs it. Most entries are in the same as the last. */
+  #folder: string | undefined;
   #engine: KvEngine | undefined;
   #keyring: Keyring | undefined;
   #held = 0;
@@ -50,16 +53,15 @@ export class Collector {
   add(key: string, value: Buffer): void {
     const engine = this.engineAt(key);
     if (engine !== undefined) this.guarded(engine, () => engine.add(key, value));
-    else if (this.#prefix === undefined || !key.startsWith(this.#prefix)) this.#addToNamespace(key, value);
+    else if (this.#folder === undefined) this.#addToNamespace(key, value);
   }
 
   /** The KV engine that the next entry belongs to, if the scope needs it and it has no fault. */
   engineAt(key: string): KvEngine | undefined {
-    if (this.#prefix !== undefined && key.startsWith(this.#prefix)) return this.#engine;
-    const [prefix = '', namespace = '', id] = PLACE.exec(key) ?? [];
-    if (id === undefined) return undefined;
-    this.#prefix = prefix;
-    this.#engine = this.#neededEngine(this.storage(namespace), id);
+    if (this.#folder !== undefined && key.startsWith(this.#folder)) return this.#engine;
+    const [place, namespace = '', folder, id] = PLACE.exec(key) ?? [];
+    this.#folder = folder && place;
+    this.#engine = id === undefined ? undefined : this.#neededEngine(this.storage(namespace), id);
     return this.#engine;
   }
 
@@ -105,7 +107,7 @@ export class Collector {
     if (signed.some((list) => linesOf(list) !== linesOf(sums.plain)))
       throw malformedSnapshot('was changed: its checksums are not those that the seal has signed');
     // The identity store always has some.
-    if (this.#prefix === undefined)
+    if (this.#mounts === undefined)
       throw new UnknownLayout('has no data of secrets engines where it is expected');
   }
 
