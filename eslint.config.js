@@ -15,7 +15,7 @@ const ROOMS = {
   reader: ['base', 'api', 'archive'],
   stores: ['base', 'api'],
   openbao: ['base', 'api'],
-  sandbox: ['base', 'api', 'archive', 'openbao'],
+  sandbox: ['base', 'api', 'archive', 'reader', 'openbao'],
   recovery: ['base', 'api', 'openbao'],
   executor: ['base', 'api', 'recovery', 'archive', 'history', 'reader', 'stores', 'openbao', 'sandbox'],
   telemetry: ['base'],

@@ -7,6 +7,7 @@ import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { EXECUTOR } from '../bundles.ts';
 import { Folder } from '../servers/folder.ts';
 import { shared } from '../servers/shared.ts';
+import { until } from '../servers/until.ts';
 import { ExecutorContainer } from './executor-container.ts';
 import { OwnServer } from './own-servers.ts';
 
@@ -103,3 +104,38 @@ test.concurrent.each([
     });
   }
 });
+
+test.concurrent.each([
+  ['bao', 'rotate-keys', 8400, ['json', 'table']],
+  ['vault', 'rekey', 8500, ['table', 'yaml']],
+] as const)(
+  'SHAMIR-1: one file with what %s printed at init and %s opens the backups from before and after',
+  async (program, rekey, port, [initFormat, rekeyFormat]) => {
+    await using server = await OwnServer.startEmpty(machine(), folder().address, { port, program });
+    const operator = `${program} operator`;
+    const init = await server.shell(`${operator} init -key-shares=10 -key-threshold=3 -format=${initFormat}`);
+    const old = init.match(/(?<=[" ])[\w+/]{44}(?=["\n])/g)?.slice(0, 3) ?? [];
+    server.token = /\b(hv)?s\.\w{24}/.exec(init)?.[0] ?? '';
+    await server.enter(`${operator} unseal`, old);
+    await until('the server is active', () => server.shell('bao write sys/mounts/secret type=kv'));
+    const [before, after] = [at(`${program}-before.snap`), at(`${program}-after.snap`)];
+    await server.shell(`bao write secret/db value=old; bao operator raft snapshot save ${before}`);
+    const begun = await server.shell(`${operator} ${rekey} -init -key-shares=7 -key-threshold=4`);
+    const provide = `${operator} ${rekey} -nonce=${/Nonce +(\S+)/.exec(begun)?.[1] ?? ''} -format=${rekeyFormat}`;
+    const rekeyed = await server.shell(old.map((key) => `${provide} ${key}`).join('; '));
+    await server.shell(`bao write secret/later value=new; bao operator raft snapshot save ${after}`);
+
+    const file = [`Key 1: ${old.join('').slice(0, 30)}`, init, begun, rekeyed];
+    for (const [way, expected] of [
+      [['compare', before, after], '+ secret/later'],
+      [['rehearse', after, '--secret=secret/later'], 'level 4 of 4'],
+    ] as const) {
+      const { exitCode, output } = await withKeys(file, ...way);
+      expect({ exitCode, output }).toEqual({ exitCode: 0, output: expect.stringContaining(expected) });
+      expect(output.match(/line \d.*is not used/g)).toEqual([
+        'line 1 is no unseal key (30 characters), and is not used',
+      ]);
+      for (const key of file.join('\n').match(/[\w+/]{44}/g) ?? []) expect(output).not.toContain(key);
+    }
+  },
+);

@@ -1,22 +1,24 @@
 /** The unseal keys of a Shamir seal, as people give them. No message has a key, or any other part of their file. */
 import { readFileSync } from 'node:fs';
-import { stripVTControlCharacters } from 'node:util';
-import * as z from 'zod';
 import { Failure } from '../base/failure.ts';
-import { parseJson } from '../base/json.ts';
+import { firstNames } from '../base/first-names.ts';
 import { readNamedFile, readRepeatably } from '../base/named-file.ts';
 import { askHidden, type Terminal } from '../base/prompt.ts';
-import { flag, words, type Words } from '../base/words.ts';
+import { flag, note, sentences, warning, words, type Words } from '../base/words.ts';
+import { findKeys, readKey, type FoundKey } from './unseal-key-text.ts';
 
 const FLAG = flag('unseal-keys-file');
 /** Bytes of a key that is not split. A share has one more. */
 const WHOLE_KEY_BYTES = 32;
-/** Characters from which a line is a PGP message, not a key. */
-const MIN_PGP_LENGTH = 200;
+/** Places that a message names for one problem. A PGP message of each holder, in base64 and in hex, stays below this. */
+const MAX_PLACES = 30;
+
+const OTHER_KEYS_HINT =
+  'Give the keys that this cluster had when the backup was made: a rekey since does not change old backups.';
 
 /** Enough keys to try a backup with. */
 export interface UnsealKeys {
-  /** In hex, in the order in which they were given. */
+  /** In hex, each once, in the order in which they were given. Some may be for backups with another threshold. */
   readonly keys: readonly string[];
   /** How many of them the backup needs. */
   readonly threshold: number;
@@ -40,26 +42,67 @@ export class NeedsUnsealKeys extends Failure {
 /**
  * Takes the keys from a file, or else asks once on the terminal.
  * @param file `-` is standard input
- * @throws {Failure} `config` if the file cannot be read, or has something that is no key
+ * @param log gets the place of each key that is not used, once, when a backup needs keys
+ * @throws {Failure} `config` if the file cannot be read, or has no key
  */
 export function unsealKeySource(
   file: string | undefined,
   terminal: Terminal,
-  signal: AbortSignal,
+  { log, signal }: { readonly log: (line: Words) => void; readonly signal: AbortSignal },
 ): UnsealKeySource {
-  let keys = file === undefined ? undefined : parseUnsealKeys(readKeyFile(file));
+  let found = file === undefined ? undefined : readKeyFile(file);
+  const logged = new Set<string>();
+  const logOnce = ({ text, isDamaged }: Unused): void => {
+    if (!logged.has(text)) log((isDamaged ? warning : note)(words`${FLAG}: ${text}, and is not used`));
+    logged.add(text);
+  };
   return async (threshold) => {
-    keys ??=
+    found ??=
       terminal.stdin.isTTY && terminal.stderr.isTTY ? await askForKeys(threshold, terminal, signal) : [];
-    return keys.length === 0 ? undefined : { keys: requireEnough(keys, threshold), threshold };
+    if (found.length === 0) return undefined;
+    // Not part of the failure: the plugin passes these keys on in lines of its own, and shows the executor's failure.
+    if (file !== undefined) ofOtherThreshold(found, threshold).forEach(logOnce);
+    const given = requireEnough(found, threshold);
+    unusable(found).forEach(logOnce);
+    return given;
   };
 }
 
-function readKeyFile(file: string): string {
-  return readNamedFile(file, FLAG, 'document', file === '-' ? () => readFileSync(0) : readRepeatably);
+/** The keys that can be of the backup's seal. With a threshold of one it has a whole key, and with any other it has shares. */
+export function fittingKeys({ keys, threshold }: UnsealKeys): string[] {
+  return keys.filter((key) => fits(key, threshold));
 }
 
-async function askForKeys(threshold: number, terminal: Terminal, signal: AbortSignal): Promise<string[]> {
+/** The failure after every set of the keys was tried. */
+export function keysDoNotOpen(given: UnsealKeys): Failure {
+  const [{ threshold }, count] = [given, fittingKeys(given).length];
+  return count > threshold
+    ? new Failure(
+        'config',
+        `no ${threshold} of the ${count} unseal keys open the backup: they seem to be of another cluster, or of another time`,
+        { hint: OTHER_KEYS_HINT },
+      )
+    : new Failure('config', 'the unseal keys do not open the backup: one is wrong, or of another cluster', {
+        hint: words`${OTHER_KEYS_HINT} With more than ${threshold} in ${FLAG}, a wrong one is left out.`,
+      });
+}
+
+function fits(key: string, threshold: number): boolean {
+  return key.length === 2 * (WHOLE_KEY_BYTES + Number(threshold > 1));
+}
+
+function readKeyFile(file: string): FoundKey[] {
+  const read = file === '-' ? () => readFileSync(0) : readRepeatably;
+  const found = findKeys(readNamedFile(file, FLAG, 'lines', read));
+  if (usableKeys(found).length > 0) return found;
+  throw withUnused(
+    words`${FLAG}: has no unseal key`,
+    unusable(found),
+    'Write one unseal key to a line, or name the whole output of bao operator init or rotate-keys.',
+  );
+}
+
+async function askForKeys(threshold: number, terminal: Terminal, signal: AbortSignal): Promise<FoundKey[]> {
   const prompts = Array.from(
     { length: threshold },
     (_, at) => `Unseal key ${at + 1} of ${threshold} (hidden)`,
@@ -68,97 +111,72 @@ async function askForKeys(threshold: number, terminal: Terminal, signal: AbortSi
     'The backup has a Shamir seal. Enter its unseal keys, or nothing to leave it sealed.\n',
   );
   const typed = await askHidden(prompts, terminal, signal);
-  return typed.map((text, at) => decodeKey(text, `unseal key ${at + 1}`));
-}
-
-const listSchema = z.array(z.string()).nullish();
-/** The names that `bao operator init` and the API use. After a migration to Shamir, the recovery keys are the unseal keys. */
-const printedSchema = z.object({
-  unseal_keys_b64: listSchema,
-  unseal_keys_hex: listSchema,
-  keys_base64: listSchema,
-  keys: listSchema,
-  recovery_keys_b64: listSchema,
-});
-
-/** How `bao operator init` and `rekey` print a key. */
-const LABELLED = /^(?:unseal |recovery )?key \d+:\s*(.*)$/i;
-
-/**
- * Reads keys in base64 or hex: one to a line, or what `bao operator init` printed, as text or JSON.
- * @returns them in hex
- * @throws {Failure} `config`
- */
-function parseUnsealKeys(given: string): string[] {
-  // Output that was saved through kubectl exec -it has colours.
-  const text = stripVTControlCharacters(given).trim();
-  const found = /^[{[]/.test(text) ? keysInJson(text) : keysInLines(text);
-  if (found.length > 0) return found.map(([key, place]) => decodeKey(key, words`${FLAG}: ${place}`));
-  throw new Failure('config', words`${FLAG}: has no unseal key, or is cut off`, {
-    hint: 'Write one unseal key to a line, or name the whole output of bao operator init, as text or JSON.',
+  return typed.map((text, at) => {
+    const [reading, place] = [readKey(text.trim()), `unseal key ${at + 1}`];
+    if ('key' in reading) return { ...reading, place, isInComment: false };
+    throw new Failure('config', `${place} ${reading.problem}`, { hint: reading.hint });
   });
 }
 
-type FoundKey = readonly [key: string, place: string];
-
-function keysInJson(text: string): FoundKey[] {
-  const json = parseJson(text);
-  const lists = [listSchema.safeParse(json).data, ...Object.values(printedSchema.safeParse(json).data ?? {})];
-  return (lists.find((list) => list?.length) ?? []).map((key, at) => [key, `key ${at + 1}`]);
-}
-
-function keysInLines(text: string): FoundKey[] {
-  const lines = text.split(/\r*\n|\r/).map((line, at): FoundKey => [line.trim(), `line ${at + 1}`]);
-  const labelled = lines.flatMap(([line, place]): FoundKey[] => {
-    const key = LABELLED.exec(line)?.[1];
-    return key === undefined ? [] : [[key, place]];
-  });
-  return labelled.length > 0 ? labelled : lines.filter(([line]) => line !== '' && !line.startsWith('#'));
-}
-
-function decodeKey(given: string, place: Words): string {
-  const text = given.trim();
-  if (/^([0-9a-f]{2}){32,33}$/i.test(text)) return text.toLowerCase();
-  if (/^[A-Za-z0-9+/]{43}[A-Za-z0-9+/=]$/.test(text)) return Buffer.from(text, 'base64').toString('hex');
-  throw text.length >= MIN_PGP_LENGTH
-    ? new Failure('config', words`${place} seems to be encrypted with PGP`, {
-        hint: 'Its holder decrypts it with: base64 --decode | gpg --decrypt',
-      })
-    : new Failure('config', words`${place} is no unseal key (${text.length} characters)`, {
-        hint: 'An unseal key has 44 characters in base64, or 64 to 66 in hex, and no quotes. Copy it again.',
-      });
-}
-
-/** A seal with a threshold of one has a whole key, and any other has shares. */
-function requireEnough(given: readonly string[], threshold: number): string[] {
-  const bytes = WHOLE_KEY_BYTES + Number(threshold > 1);
-  const distinct = [...new Set(given)];
-  const fitting = distinct.filter((key) => key.length === 2 * bytes);
-  if (fitting.length >= threshold) return fitting;
+function requireEnough(found: readonly FoundKey[], threshold: number): UnsealKeys {
+  const usable = usableKeys(found);
+  const given = { keys: [...new Set(usable)], threshold };
+  const count = fittingKeys(given).length;
+  if (count >= threshold) return given;
   const needs = `the backup needs ${threshold} unseal ${threshold === 1 ? 'key' : 'keys'}`;
-  if (fitting.length < distinct.length) {
-    throw new Failure('config', `${needs}, but keys of a seal with another threshold were given`, {
-      hint: OTHER_KEYS_HINT,
-    });
+  if (count < given.keys.length) {
+    const message = `${needs}, but got ${count}, and keys of a seal with another threshold`;
+    throw withUnused(message, unusable(found), OTHER_KEYS_HINT);
   }
-  const repeated = distinct.length < given.length ? ': a key was given twice' : '';
-  throw new Failure('config', `${needs}, but got only ${fitting.length}${repeated}`, {
-    hint: 'Get the others from their holders.',
+  const repeated = count < usable.length ? ': a key was given twice' : '';
+  const message = `${needs}, but got only ${count}${repeated}`;
+  throw withUnused(message, unusable(found), 'Get the others from their holders.');
+}
+
+/** A key in a comment is not used: whoever tests some keys must not succeed with others. */
+function usableKeys(found: readonly FoundKey[]): string[] {
+  return found.flatMap((one) => ('key' in one && !one.isInComment ? [one.key] : []));
+}
+
+/** The places of keys that are not used for one reason, and that reason. */
+interface Unused {
+  readonly text: string;
+  readonly isDamaged: boolean;
+  readonly hint?: string | undefined;
+}
+
+/** What opens no backup. */
+function unusable(found: readonly FoundKey[]): Unused[] {
+  const usable = new Set(usableKeys(found));
+  const damaged = found.flatMap((one) => ('problem' in one && !one.isInComment ? [one] : []));
+  const commented = found.filter((one) => 'key' in one && !usable.has(one.key));
+  return [
+    ...[...Map.groupBy(damaged, ({ problem }) => problem)].flatMap(([problem, alike]) =>
+      describe(alike, problem).map((text) => ({ text, isDamaged: true, hint: alike[0]?.hint })),
+    ),
+    ...describe(commented, 'is commented out').map((text) => ({ text, isDamaged: false })),
+  ];
+}
+
+function ofOtherThreshold(found: readonly FoundKey[], threshold: number): Unused[] {
+  const others = found.filter((one) => 'key' in one && !one.isInComment && !fits(one.key, threshold));
+  const problem = `has the wrong length for a seal with a threshold of ${threshold}`;
+  return describe(others, problem).map((text) => ({ text, isDamaged: false }));
+}
+
+/** One sentence, or none without any keys. */
+function describe(alike: readonly FoundKey[], problem: string): string[] {
+  const places = alike.map(({ place }) => place);
+  if (places.length === 0) return [];
+  return [`${places.length > 1 ? 'each of ' : ''}${firstNames(places, MAX_PLACES)} ${problem}`];
+}
+
+function withUnused(message: Words, unused: readonly Unused[], hint: string): Failure {
+  const causes = firstNames(
+    unused.map(({ text }) => text),
+    MAX_PLACES,
+  );
+  return new Failure('config', unused.length === 0 ? message : words`${message}; ${causes}`, {
+    hint: sentences(...new Set(unused.map((one) => one.hint)), hint),
   });
 }
-
-/** The failure after every set of the keys was tried. */
-export function keysDoNotOpen({ keys, threshold }: UnsealKeys): Failure {
-  return keys.length > threshold
-    ? new Failure(
-        'config',
-        `no ${threshold} of the ${keys.length} unseal keys open the backup: they seem to be of another cluster, or of another time`,
-        { hint: OTHER_KEYS_HINT },
-      )
-    : new Failure('config', 'the unseal keys do not open the backup: one is wrong, or of another cluster', {
-        hint: words`${OTHER_KEYS_HINT} With more than ${threshold} in ${FLAG}, a wrong one is left out.`,
-      });
-}
-
-const OTHER_KEYS_HINT =
-  'Give the keys that this cluster had when the backup was made: a rekey since does not change old backups.';

@@ -9,9 +9,10 @@ import { byPlace, words, type Words } from './words.ts';
  * - `fields`: names and values, such as credentials.json or a connection string. Lines may break between them.
  * - `pem`: certificates, with any text around them.
  * - `document`: text whose indentation matters, such as YAML.
+ * - `lines`: text whose lines are named by their numbers, so empty ones at its start stay.
  * - `any`: anything, so it is only decoded.
  */
-export type TextForm = 'line' | 'name' | 'password' | 'fields' | 'pem' | 'document' | 'any';
+export type TextForm = 'line' | 'name' | 'password' | 'fields' | 'pem' | 'document' | 'lines' | 'any';
 
 /**
  * Decodes a text from a file or a Secret, and removes what editors and shells add: a byte-order mark, UTF-16 encoding, and surrounding
@@ -22,6 +23,7 @@ export type TextForm = 'line' | 'name' | 'password' | 'fields' | 'pem' | 'docume
  */
 export function readText(bytes: Uint8Array, name: Words, form: TextForm): string {
   const decoded = decode(bytes).trimEnd();
+  if (form === 'lines') return decoded;
   const keepsSpaces = form === 'password' || form === 'document';
   const text = keepsSpaces ? decoded.replace(/^[\r\n]+/, '') : decoded.trimStart();
   const problem = FINDERS[form].map((find) => find(text, form)).find((found) => found !== undefined);
@@ -107,5 +109,6 @@ const FINDERS: Record<TextForm, readonly Finder[]> = {
   fields: [inQuotes, encodedTwice],
   pem: [encodedTwice],
   document: [],
+  lines: [],
   any: [],
 };

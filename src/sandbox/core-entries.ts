@@ -1,5 +1,7 @@
 import { ArchiveVerifier, stateListener } from '../archive/archive.ts';
+import { bytesField } from '../archive/protobuf.ts';
 import { entryAt } from '../archive/state.ts';
+import { STORED_ROOT_KEY } from '../reader/keys.ts';
 
 /**
  * The only entries that a server with a network gets: the encrypted keys and the cluster's name. Without mounts, leases,
@@ -17,6 +19,7 @@ export const KEY_ENTRIES: readonly string[] = [
 
 /** Entries are sorted by their keys, and this one would follow the last in `core/`. */
 const AFTER_CORE = 'core0';
+const VALUE_FIELD = 2;
 
 /**
  * Reads entries under `core/`, as stored in `state.bin`. They come early in a snapshot. The rest is not read, so the
@@ -60,6 +63,20 @@ export async function readBeginning(
   } finally {
     verifier.destroy();
   }
+}
+
+/** The encrypted root key among some whole entries of `state.bin`. */
+export function storedRootKeyIn(entries: Buffer): Buffer | undefined {
+  const picker = new EntryPicker(new Set([STORED_ROOT_KEY]));
+  picker.write(entries);
+  return new Map(picker.found.flatMap(decodeEntry)).get(STORED_ROOT_KEY);
+}
+
+/** The key and the value of a whole entry; nothing if the bytes are none. */
+export function decodeEntry(bytes: Buffer): [key: string, value: Buffer][] {
+  const entry = entryAt(bytes, 0);
+  if (typeof entry !== 'object') return [];
+  return [[entry.key.toString('latin1'), bytesField(bytes.subarray(entry.keyEnd), VALUE_FIELD)]];
 }
 
 type KeySet = Pick<ReadonlySet<string>, 'has'>;

@@ -4,6 +4,7 @@ import { asFailure, Failure } from '../base/failure.ts';
 import type { Health, OpenBaoNode } from '../openbao/node.ts';
 import type { VerifiedArchive } from '../archive/archive.ts';
 import { readAuditDevices, usedAuditTables } from './audit-devices.ts';
+import { storedRootKeyIn } from './core-entries.ts';
 import { requireAnyEngine } from './engines.ts';
 import { explainFor } from './explain.ts';
 import { migrateSeal, type MigratedSeal } from './migrate-seal.ts';
@@ -179,7 +180,8 @@ async function loadWithShamir(
   if (given === undefined) return { ...sent, server: empty };
   // A server keeps its number of shares in memory, and refuses those of the backup until it restarts.
   const server = await restart(initialId);
-  const keys = await unsealWith(server.node, given, signal);
+  const stored = migrated === undefined ? storedRootKeyIn(sent.setup.coreEntries) : undefined;
+  const keys = await unsealWith(server.node, given, stored, signal);
   const clusterId = await waitUntilActive(server, initialId, signal, { maker: input.maker });
   return {
     ...sent,

@@ -1,31 +1,45 @@
-import { keysDoNotOpen, type UnsealKeys } from '../api/unseal-keys.ts';
+import { fittingKeys, keysDoNotOpen, type UnsealKeys } from '../api/unseal-keys.ts';
 import { asFailure } from '../base/failure.ts';
-import { subsets } from '../base/subsets.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
+import { combineShares, keySets } from '../reader/shamir.ts';
 
-/** Sets of keys that are tried. This covers five of ten. */
-const MAX_TRIES = 300;
+/** Sets of keys that are tried on a server at most. This covers 4 of 17 keys, or 5 of 15. */
+const MAX_SETS = 3_500;
 
 /**
- * Unseals a server. OpenBao cannot tell which key is wrong, so if there are more than it needs, other sets are tried too.
+ * Unseals a server. It cannot tell which key is wrong, so the right set is searched without it where that is possible.
+ * @param stored the backup's stored root key; the data of an old Vault has none
  * @returns the keys that did it
- * @throws {Failure} `config` if none did
+ * @throws {Failure} `config` if none did, or the search was cut short
  */
 export async function unsealWith(
   node: Pick<OpenBaoNode, 'request'>,
-  { keys, threshold }: UnsealKeys,
+  given: UnsealKeys,
+  stored: Buffer | undefined,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  for (const some of subsets(keys, threshold).take(MAX_TRIES)) {
+  for (const set of await setsToTry(given, stored, signal)) {
     try {
-      for (const key of some) await node.request('PUT', 'sys/unseal', { body: { key }, signal });
-      return some;
+      for (const key of set) await node.request('PUT', 'sys/unseal', { body: { key }, signal });
+      return set;
     } catch (error) {
       if (!isWrongKey(error)) throw error;
       await node.request('PUT', 'sys/unseal', { body: { reset: true }, signal });
     }
   }
-  throw keysDoNotOpen({ keys, threshold });
+  throw keysDoNotOpen(given);
+}
+
+async function setsToTry(
+  given: UnsealKeys,
+  stored: Buffer | undefined,
+  signal: AbortSignal,
+): Promise<Iterable<readonly string[]>> {
+  const all = keySets(given, MAX_SETS);
+  if (stored === undefined) return all;
+  const combined = await combineShares(given, stored, signal);
+  // A server may store its root key in a way that the reader does not know, so it still gets the keys that stand together.
+  return combined ? [combined.shares] : all.take(fittingKeys(given).length - given.threshold + 1);
 }
 
 function isWrongKey(error: unknown): boolean {

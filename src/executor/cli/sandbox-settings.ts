@@ -22,7 +22,7 @@ import { containerCommand } from './container-command.ts';
 export function sealSettingsFor(input: CommandInput): SettingsFor<SealSettings> {
   const { settings, env, signal } = input;
   sealSettings(settings, env);
-  const source = unsealKeySource(settings.unsealKeysFile, process, signal);
+  const source = unsealKeySource(settings.unsealKeysFile, process, input);
   return async (facts, reader) => {
     const given = sealSettings(settings, env, facts);
     const { seal } = given;

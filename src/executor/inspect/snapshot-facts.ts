@@ -1,11 +1,9 @@
 import * as z from 'zod';
 import { parseJson } from '../../base/json.ts';
-import { EntryPicker, readBeginning } from '../../sandbox/core-entries.ts';
+import { decodeEntry, readBeginning } from '../../sandbox/core-entries.ts';
 import { manifestIn, sideOf, type BackupFacts, type SnapshotFacts } from '../../archive/facts.ts';
 import type { BackupSide } from '../../archive/fit.ts';
-import { bytesField } from '../../archive/protobuf.ts';
 import { sealKeyId } from '../../archive/seal.ts';
-import { entryAt } from '../../archive/state.ts';
 import { KEYRING, STORED_ROOT_KEY } from '../../reader/keys.ts';
 import { peek, type SnapshotReader } from '../repository/snapshot-reader.ts';
 
@@ -17,7 +15,6 @@ const SEAL = 'core/seal-config';
 const OF_OPENBAO = 'core/root-key';
 /** Only later versions of Vault write this one. */
 const OF_VAULT = 'core/cluster/local/name';
-const VALUE_FIELD = 2;
 /** Where a tar header has the time of its file, in octal seconds. */
 const TAR_TIME = [136, 147] as const;
 
@@ -116,17 +113,4 @@ function sealIn(values: ReadonlyMap<string, Buffer>): Pick<SnapshotFacts, 'seal'
     seal: { type, ...(rootKeyId !== undefined && { rootKeyId }) },
     ...(type === 'shamir' && count && threshold ? { shares: `${threshold}/${count}` } : {}),
   };
-}
-
-/** The encrypted root key among some whole entries of `state.bin`. */
-export function storedRootKeyIn(entries: Buffer): Buffer | undefined {
-  const picker = new EntryPicker(new Set([STORED_ROOT_KEY]));
-  picker.write(entries);
-  return new Map(picker.found.flatMap(decodeEntry)).get(STORED_ROOT_KEY);
-}
-
-function decodeEntry(bytes: Buffer): [key: string, value: Buffer][] {
-  const entry = entryAt(bytes, 0);
-  if (typeof entry !== 'object') return [];
-  return [[entry.key.toString('latin1'), bytesField(bytes.subarray(entry.keyEnd), VALUE_FIELD)]];
 }

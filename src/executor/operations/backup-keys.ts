@@ -4,12 +4,13 @@ import { keysDoNotOpen, type UnsealKeys } from '../../api/unseal-keys.ts';
 import { asFailure } from '../../base/failure.ts';
 import { UnknownLayout } from '../../reader/failures.ts';
 import { decryptRootKey, opensKeyring, type Keys } from '../../reader/keys.ts';
+import { storedRootKeyIn } from '../../sandbox/core-entries.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
 import { staticKeysOf } from '../../sandbox/static-keys.ts';
 import { wrongStaticKey } from '../../sandbox/wrong-key.ts';
 import { sealKeyId } from '../../archive/seal.ts';
 import { words } from '../../base/words.ts';
-import { readFactsAndKeys, storedRootKeyIn } from '../inspect/snapshot-facts.ts';
+import { readFactsAndKeys } from '../inspect/snapshot-facts.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 import { withEitherSeal, type SandboxSettings, type SealSettings } from './open-settings.ts';
 
@@ -38,10 +39,11 @@ export interface KeyFinderInput {
   readonly signal: AbortSignal;
 }
 
-/** Finds the keys of backups, and remembers the root keys for which it had to ask a seal. */
+/** Finds the keys of backups, and remembers the root keys for which it had to ask a seal, and the shares that it has combined. */
 export class KeyFinder {
   readonly #input: KeyFinderInput;
   readonly #rootKeys: Buffer[] = [];
+  readonly #sealKeys: Buffer[] = [];
 
   constructor(input: KeyFinderInput) {
     this.#input = input;
@@ -74,12 +76,17 @@ export class KeyFinder {
   }
 
   async #combine(backup: BackupToOpen, given: UnsealKeys, stored: Buffer): Promise<Keys> {
+    const known = this.#sealKeys.filter((key) => decryptRootKey(stored, key) !== undefined);
+    if (known.length > 0) return { sealKeys: known };
     const { signal } = this.#input;
     const { combineShares } = await import('../../reader/shamir.ts');
     const combined = await combineShares(given, stored, signal);
-    if (combined !== undefined) return { sealKeys: [combined.sealKey] };
-    await requireWhole(backup, signal);
-    throw keysDoNotOpen(given);
+    if (combined === undefined) {
+      await requireWhole(backup, signal);
+      throw keysDoNotOpen(given);
+    }
+    this.#sealKeys.push(combined.sealKey);
+    return { sealKeys: [combined.sealKey] };
   }
 
   async #migrate({ facts, reader }: BackupToOpen, used: SealSettings): Promise<FoundKeys> {

@@ -48,7 +48,7 @@ export function compareCommand(context: Context): Command {
     .addOption(sandboxOption())
     .action(async function (one: string, other: string, name: string | undefined, options: CompareFlags) {
       const flags = asOfFlags(options);
-      const unsealKeys = unsealKeySource(options.unsealKeysFile, context.process, context.signal);
+      const unsealKeys = unsealKeySource(options.unsealKeysFile, context.process, context);
       const access = await context.connect('change');
       const cluster = await findAppliedCluster(access, name, context);
       const args = [...flags, '--', ...[one, other].map((backup) => keyWith(cluster, options, backup))];

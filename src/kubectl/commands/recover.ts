@@ -111,7 +111,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
     .option('--other-cluster', 'with --yes: overwrite secrets although the backup is of another cluster')
     .action(async (path: string, name: string | undefined, options: RecoverOptions, command: Command) => {
       requireFolderFlags(options);
-      const unsealKeys = unsealKeySource(options.unsealKeysFile, process, signal);
+      const unsealKeys = unsealKeySource(options.unsealKeysFile, process, { log, signal });
       const access = await connect('change');
       const cluster = await findAppliedCluster(access, name, { log, signal });
       const inCopy = (key: string | undefined) => key && keyWith(cluster, options, key);
