@@ -172,8 +172,8 @@ describe.each([
 
   test('READ-1: with only one path kept in memory, it reads the same folder, or misses it for the same reason', async () => {
     for (const path of somePaths()) {
-      await agreement.compare('readFolder', path, await sortedFolder(server, path), async () =>
-        sortedFolder(await open({ kind: 'folder', path }), path),
+      await agreement.compare('readFolder', path, await readFolder(server, path), async () =>
+        readFolder(await open({ kind: 'folder', path }), path),
       );
     }
     agreement.expectNoDifference();
@@ -284,11 +284,4 @@ async function namesAt(snapshot: Snapshot, paths: readonly string[]): Promise<st
     if (error instanceof UnknownLayout) return 'unknown layout';
     throw error;
   }
-}
-
-/** Secrets are read several at a time, so their times come in any order. */
-async function sortedFolder(backup: OpenedBackup, path: string): Promise<unknown> {
-  const found = await readFolder(backup, path);
-  if ('changes' in found) for (const times of Object.values(found.changes) as number[][]) times.sort();
-  return found;
 }

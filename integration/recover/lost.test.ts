@@ -131,7 +131,7 @@ test('compare shows each kind of loss, and no difference for what was recovered 
   const { output } = await run(`compare ${first} ${await backUp()}`);
   expect(
     output
-      .slice(output.indexOf('\npolicies'), output.indexOf('\nNot compared'))
+      .slice(output.indexOf('\npolicies'), output.indexOf('\nsecrets engines in both'))
       .trim()
       .split(/\s*\n\s*/),
   ).toEqual([

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { locationSchema, searchResultSchema, valuesSchema } from './recovered.ts';
+import { locationSchema, missSchema, originSchema, secretSchema, valuesSchema } from './recovered.ts';
 
 const namesSchema = z.array(z.string()).readonly();
 
@@ -36,31 +36,24 @@ const olderBackupSchema = z.object({
 const folderSchema = locationSchema.extend({
   /** From the root namespace, with a trailing slash. The location's `name` has none. */
   path: z.string(),
-  /** Object key of the backup. */
-  backup: z.string(),
-  /** When that backup was started. */
-  made: z.string(),
-  /** ID of the cluster that it was made of. Absent without a manifest, and from older executors. */
-  clusterId: z.string().optional(),
-  /** Keys of newer backups that could not be searched. */
-  damaged: namesSchema,
+  ...originSchema.shape,
   settings: engineSettingsSchema,
   secrets: z.array(folderSecretSchema).readonly(),
   /** Secrets whose latest version was deleted or destroyed in the backup. */
   deleted: namesSchema,
   /** Secrets and folders that OpenBao lists but does not return. */
   unreadable: namesSchema,
+  /** Those of them whose values are known all the same. Absent from older executors. */
+  fileOnly: z.array(folderSecretSchema).readonly().optional(),
   /** Whether a secret has the name of the folder. */
   hasNamesake: z.boolean(),
   older: z.array(olderBackupSchema).readonly(),
   /** Older backups, with the names that other secrets with other values had there. Absent from older executors. */
   recreated: z.array(olderBackupSchema).readonly().optional(),
-  /** Keys of older backups that may have more and were not read. */
+  /** Keys of older backups that were not read, although secrets were removed after them. */
   unchecked: namesSchema,
-  /** Keys of newer backups that have the engine at another path. */
-  moved: namesSchema.optional(),
-  /** Key or file of the backup whose restore has discarded the data of this one. */
-  rolledBackTo: z.string().optional(),
+  /** Keys of the other backups that were not read. Absent from older executors. */
+  unread: namesSchema.optional(),
   /** With `rolledBackTo`: the secrets that may have other values in that backup. Absent if the user has named this one. */
   discarded: namesSchema.optional(),
   /** Key of a pre-restore backup that may have the engine. It was not read. */
@@ -76,8 +69,17 @@ const folderSchema = locationSchema.extend({
     .optional(),
 });
 
+const hitSchema = z.union([z.object({ folder: folderSchema }), z.object({ secret: secretSchema })]);
+
 /** The result of a search in backups, for a secret or a folder. */
-export const foundSchema = z.union([z.object({ folder: folderSchema }), searchResultSchema]);
+export const foundSchema = z.union([
+  hitSchema,
+  z.object({
+    miss: missSchema,
+    /** What was found, if its values are in doubt. The miss is then only for older plugins. */
+    withheld: hitSchema.optional(),
+  }),
+]);
 
 /** A folder or a whole KV engine in a backup, with its values. */
 export type RecoveredFolder = Readonly<z.output<typeof folderSchema>>;

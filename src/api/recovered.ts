@@ -25,9 +25,8 @@ export const locationSchema = z.object({
   mountId: z.string().optional(),
 });
 
-const secretSchema = locationSchema.extend({
-  /** From the root namespace, such as `team/secret/app/db`. */
-  path: z.string(),
+/** See {@link Origin}. */
+export const originSchema = z.object({
   /** Object key of the backup. */
   backup: z.string(),
   /** When that backup was started. */
@@ -36,10 +35,25 @@ const secretSchema = locationSchema.extend({
   clusterId: z.string().optional(),
   /** Keys of newer backups that could not be searched. */
   damaged: z.array(z.string()).readonly(),
-  /** Keys of newer backups that have its secrets engine at another path, the newest first. Absent if there is none. */
+  /** Keys of newer backups that have the secrets engine at another path, the newest first. */
   moved: z.array(z.string()).readonly().optional(),
+  /** The path in the first of them, if that is in the same namespace. Absent from older executors. */
+  movedTo: z.string().optional(),
   /** Key or file of the backup whose restore has discarded the data of this one. */
   rolledBackTo: z.string().optional(),
+  /** Whether the search has ruled out that restored backup. Absent from older executors. */
+  isRestoredSearched: z.boolean().optional(),
+  /** Key of the newest backup that was passed over because a restore has discarded its data. Absent from older executors. */
+  passedOver: z.string().optional(),
+});
+
+/** See {@link RecoveredSecret}. */
+export const secretSchema = locationSchema.extend({
+  /** From the root namespace, such as `team/secret/app/db`. */
+  path: z.string(),
+  ...originSchema.shape,
+  /** With `rolledBackTo`: whether the wanted version is the right one all the same. Absent from older executors. */
+  isUndisputed: z.boolean().optional(),
   /** When it was created, in KV version 2. Absent from older executors. */
   created: z.string().optional(),
   /** Set if older backups may have another secret at this path, with the key of one that does. */
@@ -50,11 +64,16 @@ const secretSchema = locationSchema.extend({
   mountRequiresCas: z.boolean().optional(),
   /** The number of its latest version, if that was destroyed. */
   destroyedVersion: z.int().optional(),
+  /** The numbers of versions that are listed, but whose values cannot be read. Absent if there is none, and from older executors. */
+  unreadableVersions: z.array(z.int()).readonly().optional(),
+  /** Key of the newest backup with the secret, if it lacks the wanted version and older ones were searched for that. */
+  lostIn: z.string().optional(),
   /** The newest first. */
   versions: z.array(versionSchema).readonly(),
 });
 
-const missSchema = z.object({
+/** See {@link Miss}. */
+export const missSchema = z.object({
   failure: z.object({ code: z.string(), message: z.string(), hint: z.string().optional() }),
   /** API path that a token must be allowed to read to see the failure; absent if no secrets engine matched. */
   readPath: z.string().optional(),
@@ -66,12 +85,8 @@ const missSchema = z.object({
   location: locationSchema.optional(),
 });
 
-/** The result of a search in backups. */
-export const searchResultSchema = z.union([
-  z.object({ secret: secretSchema }),
-  z.object({ miss: missSchema }),
-]);
-
+/** The backup that values are from, and the newer ones that may have others. */
+export type Origin = Readonly<z.output<typeof originSchema>>;
 /** Where a backup has a secret. */
 export type SecretLocation = Readonly<z.output<typeof locationSchema>>;
 /** A secret in a backup, with its values. */
@@ -80,5 +95,5 @@ export type RecoveredSecret = Readonly<z.output<typeof secretSchema>>;
 export type RecoveredVersion = Readonly<z.output<typeof versionSchema>>;
 /** Why a search found no secret, and which permission is needed to see that. */
 export type Miss = Readonly<z.output<typeof missSchema>>;
-/** See {@link searchResultSchema}. */
-export type SearchResult = Readonly<z.output<typeof searchResultSchema>>;
+/** The result of a search for one secret. */
+export type SearchResult = { readonly secret: RecoveredSecret } | { readonly miss: Miss };

@@ -1,4 +1,5 @@
 import { MORE_PARTS, PARTS, type Compared } from '../api/difference.ts';
+import { printableName } from './versions.ts';
 
 const NOT_COMPARED =
   'Not compared: users and roles of auth methods, identities, settings, and the data of engines other than KV.';
@@ -34,7 +35,9 @@ export function describeCompared(compared: Compared): string {
     '',
     NOT_COMPARED,
     ...gaps,
-    ...unreadable.map((path) => `Not compared: ${path}, which OpenBao lists but does not return.`),
+    ...unreadable.map(
+      (path) => `Not compared: ${printableName(path)}, which OpenBao lists but does not return.`,
+    ),
   ].join('\n');
 }
 
@@ -47,7 +50,7 @@ function describeIds({ from, to }: NonNullable<Compared['engineIds']>[string] = 
 function section(
   title: string,
   difference: Compared['parts']['secrets'] | undefined,
-  label = (name: string): string => name,
+  label = printableName,
 ): string[] {
   const { added = [], removed = [], changed = [] } = difference ?? {};
   const found = [

@@ -8,7 +8,8 @@ import {
   type PlannedSecret,
   type SecretState,
 } from './live/folder-plan.ts';
-import { printableName, warningsAbout } from './versions.ts';
+import { whyFileOnly, whyUnaddressable } from './odd-secrets.ts';
+import { describeUnread, printableName, warningsAboutBackup } from './versions.ts';
 
 /** Whether a relative name may be shown. */
 export type MaySee = (name: string) => boolean;
@@ -35,7 +36,7 @@ function row(label: string, names: readonly string[], maySee: MaySee): string[] 
 
 /** What a backup has in a folder, without values. */
 export function describeFolder(folder: RecoveredFolder, maySee: MaySee): string {
-  const { path, backup, made, secrets, deleted, unreadable, hasNamesake } = folder;
+  const { path, backup, made, secrets, deleted, hasNamesake } = folder;
   return [
     `${path} in ${backup}, made ${made}`,
     `  ${countOf(secrets.length)} in KV version ${folder.engine}`,
@@ -45,11 +46,29 @@ export function describeFolder(folder: RecoveredFolder, maySee: MaySee): string 
       folder.deletedLater ?? [],
       maySee,
     ),
-    ...row('listed but not returned by OpenBao, not recovered', unreadable, maySee),
+    ...unreadableByReason(folder).flatMap(({ names, reason, isInFile }) =>
+      row(isInFile ? `only for --file (${reason})` : `unreadable (${reason}), not recovered`, names, maySee),
+    ),
     ...(hasNamesake && maySee('')
       ? [`  the secret ${path.slice(0, -1)} is not in this folder: recover it without --recursive`]
       : []),
   ].join('\n');
+}
+
+/** The entries of a folder that cannot go back to a server, with the reason, and whether a file can have them. */
+export function unreadableByReason({
+  engine,
+  unreadable,
+  fileOnly = [],
+}: RecoveredFolder): { readonly reason: string; readonly isInFile: boolean; readonly names: string[] }[] {
+  const known = new Map(fileOnly.map(({ name, data }) => [name, whyFileOnly(engine, name, data)]));
+  // A sandbox does not tell these two apart.
+  const damage = engine === 1 ? 'damaged in the backup, or its only key is "error"' : 'damaged in the backup';
+  return [true, false].flatMap((isInFile) => {
+    const names = unreadable.filter((name) => known.has(name) === isInFile);
+    const groups = Map.groupBy(names, (name) => known.get(name) ?? whyUnaddressable(name) ?? damage);
+    return [...groups].map(([reason, group]) => ({ reason, isInFile, names: group }));
+  });
 }
 
 const STATES: Readonly<Record<SecretState, string>> = {
@@ -61,6 +80,7 @@ const STATES: Readonly<Record<SecretState, string>> = {
   otherMetadata: 'the same, but with other metadata',
   changed: 'changed since',
   changedThenDeleted: 'changed since, then deleted',
+  damaged: 'damaged in the running OpenBao',
   forbidden: 'not permitted',
 };
 
@@ -115,13 +135,14 @@ function describeEngine(
  * @param count its secrets that `place` now has with the same values
  */
 export function describeEnd(
-  { made, secrets, unreadable }: RecoveredFolder,
+  { made, secrets, unreadable, unread = [] }: RecoveredFolder,
   place: string,
   count: number,
 ): string {
   return (
     `${place}: has ${count} of ${countOf(secrets.length + unreadable.length)} as in the backup of ${made}.\n` +
-    'Secrets removed before that time are not included: --before selects an earlier backup.'
+    'Secrets removed before that time are not included: --before selects an earlier backup.' +
+    (unread.length === 0 ? '' : `\n${describeUnread(unread)}`)
   );
 }
 
@@ -142,16 +163,19 @@ export function backupFlags(older: readonly OlderBackup[], replaced?: string): s
 
 /** Why other backups may have more, or later values. */
 export function folderWarnings(
-  folder: Pick<RecoveredFolder, 'damaged' | 'moved' | 'rolledBackTo' | 'replaced' | 'unchecked'>,
+  folder: Pick<
+    RecoveredFolder,
+    'damaged' | 'moved' | 'rolledBackTo' | 'passedOver' | 'replaced' | 'unchecked'
+  >,
   { older, olderDeleted, recreated = [] }: Gaps,
   maySee: MaySee,
 ): string[] {
   const [unchecked] = folder.unchecked;
   return [
-    ...warningsAbout(folder),
+    ...warningsAboutBackup(folder),
     ...older.map(
       (each) =>
-        `the older backup of ${each.made} has ${countOf(each.names.length)} more${listNames(each.names, maySee)}. ` +
+        `the ${each.rolledBackTo === undefined ? 'older' : 'discarded'} backup of ${each.made} has ${countOf(each.names.length)} more${listNames(each.names, maySee)}. ` +
         `If you need them, run the command again, without --overwrite, with ${backupFlags([each])}`,
     ),
     ...recreated.map(

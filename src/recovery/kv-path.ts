@@ -51,14 +51,16 @@ export function secretPath(namespace: string, given: string): string {
   });
 }
 
+/** The characters that OpenBao refuses in a path, with an empty 400. */
+export const UNPRINTABLE = /(?! )[\p{Cc}\p{Cf}\p{Co}\p{Cs}\p{Z}]/u;
+
 function cleanPath(path: string): string {
-  // OpenBao refuses these with an empty 400.
-  if (/(?! )[\p{Cc}\p{Cf}\p{Cs}\p{Z}]/u.test(path)) {
+  if (UNPRINTABLE.test(path)) {
     throw new Failure(
       'config',
       `${JSON.stringify(path)}: a path of OpenBao must have only printable characters`,
       {
-        hint: 'Remove line breaks, tabs and invisible characters.',
+        hint: 'Remove line breaks, tabs and invisible characters. If a backup has such a name, recover its folder with --recursive and --file.',
       },
     );
   }

@@ -12,14 +12,9 @@ const COMPLETE = {
   olderDeleted: [],
 };
 
-test.each([
-  ['one is only in a deleted version', { onlyDeleted: ['a'] }, 'undelete'],
-  ['a newer backup has the engine at another path', { moved: ['newer'] }, '--backup=newer'],
-  ['a newer backup is damaged', { damaged: ['newer'] }, 'damaged backup'],
-])('RECOVER-5: a recovery of a folder fails if %s', (_what, gap, hint) => {
-  const found = { ...COMPLETE, ...gap };
-  const failure = notBackFailure(found, found.onlyDeleted, () => true);
-  expect(failure).toMatchObject({ exitCode: 25, hint: expect.stringContaining(hint) });
+test('RECOVER-5: a recovery of a folder fails if one is only in a deleted version', () => {
+  const failure = notBackFailure(COMPLETE, ['a'], () => true);
+  expect(failure).toMatchObject({ exitCode: 25, hint: expect.stringContaining('undelete') });
   expect(failure && labelOf(failure)).toBe('error');
 });
 

@@ -1,37 +1,59 @@
 import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure, Notice } from '../base/failure.ts';
 import { shellWord } from '../base/shell.ts';
-import { backupFlags, countOf, folderWarnings, listNames, type MaySee } from './describe-folder.ts';
+import {
+  backupFlags,
+  countOf,
+  folderWarnings,
+  listNames,
+  unreadableByReason,
+  type MaySee,
+} from './describe-folder.ts';
 import type { Gaps } from './live/folder-plan.ts';
+import { whyUnaddressable } from './odd-secrets.ts';
 import type { ReplacedSecrets } from './replaced.ts';
 
 const AGAIN = 'run the command again, without --overwrite, with';
 
-/** Fails if the chosen backup or a newer one has, or may have, values that were not recovered. */
+/** Fails if the chosen backup or a newer one has values only as deleted. */
 export function notBackFailure(
-  { path, damaged, moved = [] }: Pick<RecoveredFolder, 'path' | 'damaged' | 'moved'>,
+  { path }: Pick<RecoveredFolder, 'path'>,
   onlyDeleted: Gaps['onlyDeleted'],
   maySee: MaySee,
 ): Failure | undefined {
-  const failure = (message: string, hint: string): Failure =>
-    new Failure('object-missing', `${path}: ${message}`, { hint });
-  if (onlyDeleted.length > 0) {
-    return failure(
-      `not all is back: the backups have ${countOf(onlyDeleted.length)} only as deleted${listNames(onlyDeleted, maySee)}`,
-      'Try bao kv undelete. Otherwise recover each of them without --recursive. If they were deleted on purpose, nothing is left to do.',
-    );
-  }
-  if (moved[0] !== undefined) {
-    return failure(
-      'may be incomplete: a newer backup has this engine at another path',
-      `Check the secrets. If some are missing or outdated, use that path, with --backup=${shellWord(moved[0])}`,
-    );
-  }
-  if (damaged.length === 0) return undefined;
-  return failure(
-    'may be incomplete: a newer backup is damaged',
-    'Check the secrets: what was written after this backup is not back. A copy of the damaged backup in another target may be intact.',
+  if (onlyDeleted.length === 0) return undefined;
+  return new Failure(
+    'object-missing',
+    `${path}: not all is back: the backups have ${countOf(onlyDeleted.length)} only as deleted${listNames(onlyDeleted, maySee)}`,
+    {
+      hint: 'Try bao kv undelete. Otherwise recover each of them without --recursive. If they were deleted on purpose, nothing is left to do.',
+    },
   );
+}
+
+/**
+ * Fails if entries of the backup were passed over.
+ * @param isFile whether the secrets went to a file, which can have more than a server
+ */
+export function unreadableFailure(
+  folder: RecoveredFolder,
+  isFile: boolean,
+  maySee: MaySee,
+): Failure | undefined {
+  const groups = unreadableByReason(folder).filter(({ isInFile }) => !(isFile && isInFile));
+  if (groups.length === 0) return undefined;
+  const reasons = groups.map(
+    ({ reason, names }) => `${countOf(names.length)}${listNames(names, maySee)} (${reason})`,
+  );
+  const hints = groups.map(({ isInFile, names }) => {
+    if (isInFile) return 'To get their values, add --file.';
+    return names.some(whyUnaddressable)
+      ? 'A sandbox cannot read such names: use --file without --sandbox, with the latest executor.'
+      : 'Recover each unreadable secret without --recursive, which searches older backups for it.';
+  });
+  return new Failure('server-failed', `${folder.path}: not all is back: passed over ${reasons.join('; ')}`, {
+    hint: [...new Set(hints)].join(' '),
+  });
 }
 
 /**

@@ -11,8 +11,7 @@ import {
   listNames,
   type MaySee,
 } from './describe-folder.ts';
-import { undeleteCommand } from './kv-commands.ts';
-import { inFolder } from './kv-path.ts';
+import { doubtAboutFolder, type CommandFor } from './doubts.ts';
 import type { EngineAction } from './live/engine.ts';
 import { readFolderAccess, type FolderAccess } from './live/folder-access.ts';
 import {
@@ -21,20 +20,20 @@ import {
   OVERWRITTEN,
   planFolder,
   type FolderPlan,
+  type FolderSession,
   type PlannedSecret,
   type SecretState,
 } from './live/folder-plan.ts';
 import { writeFolder, type FolderWrites } from './live/folder-write.ts';
 import { identifyServer, requireConsentToOverwrite, type Consent } from './live/identity.ts';
-import type { Permissions } from './live/permissions.ts';
-import type { LiveServer } from './live/server.ts';
 import {
   allWarnings,
   discardedNotice,
   elsewhereNotice,
   notBackFailure,
-  outdatedFailure,
+  unreadableFailure,
 } from './not-back.ts';
+import { forbiddenFailure, planFailure } from './plan-failure.ts';
 import { checkReplaced, type SearchIn } from './replaced.ts';
 import { SAME_VALUES } from './versions.ts';
 
@@ -44,6 +43,12 @@ export interface FolderFlags extends Consent {
   readonly overwrite?: boolean | undefined;
   readonly secretVersion?: string | undefined;
   readonly file?: string | undefined;
+}
+
+/** What the recovery of a folder works with. */
+export interface FolderRecovery extends Pick<FolderSession, 'live' | 'permissions'> {
+  readonly searchIn: SearchIn;
+  readonly commandFor: CommandFor;
 }
 
 /** Where a recovery reports and asks. */
@@ -56,7 +61,7 @@ export interface FolderTerminal {
 /** The JSON output of `recover --recursive`. It has no values, and only names that the token may list. */
 export interface FolderReport extends Pick<
   RecoveredFolder,
-  'path' | 'backup' | 'made' | 'damaged' | 'moved' | 'unchecked' | 'replaced' | 'rolledBackTo'
+  'path' | 'backup' | 'made' | 'damaged' | 'moved' | 'unchecked' | 'unread' | 'replaced' | 'rolledBackTo'
 > {
   /** Absent with `--file`, as is `plan`. */
   readonly engineAction?: EngineAction;
@@ -98,11 +103,7 @@ export function requireFolderFlags({ recursive, overwrite, secretVersion, file }
  * @throws {Failure} only before anything is written
  */
 export async function recoverFolder(
-  {
-    live,
-    permissions,
-    searchIn,
-  }: { readonly live: LiveServer; readonly permissions: Permissions; readonly searchIn: SearchIn },
+  { live, permissions, searchIn, commandFor }: FolderRecovery,
   folder: RecoveredFolder,
   flags: FolderFlags,
   terminal: FolderTerminal,
@@ -111,18 +112,22 @@ export async function recoverFolder(
   const access = await readFolderAccess(live, permissions, folder);
   const { maySee } = access;
   log(`\n${describeFolder(folder, maySee)}`);
-  if (flags.file !== undefined) return saveFolder(folder, flags.file, access, log);
+  if (flags.file !== undefined) return saveFolder(folder, flags.file, { ...access, commandFor }, log);
   const session = { live, permissions, access, folder };
   const plan = await planFolder(session, flags.overwrite === true);
   const server = await identifyServer(live, folder.clusterId);
   log(['', server.description, ...describePlan(folder, plan, maySee)].join('\n'));
+  const toWrite = plan.secrets.filter(({ willWrite }) => willWrite).map(({ secret }) => secret.name);
+  const wanted = toWrite.length;
+  const report = { ...reportOf(folder, plan.older), ...planReport(plan, maySee) };
+  const doubt = doubtAboutFolder(folder, toWrite, maySee, commandFor);
+  if (doubt !== undefined) return { report: { ...report, written: 0, left: wanted }, failure: doubt };
   if (plan.secrets.some(overwrites)) requireConsentToOverwrite(server, flags);
   const warn = (): void =>
     allWarnings(folder, plan, namesFromBackup(plan), maySee).forEach((line) => log(warning(line)));
-  const wanted = plan.secrets.filter(({ willWrite }) => willWrite).length;
   await confirmPlan(wanted, flags, terminal, warn);
-  const writes = wanted === 0 ? undefined : await writeFolder(session, plan, log);
-  const written = writes?.written.length ?? 0;
+  const writes = wanted === 0 ? NO_WRITES : await writeFolder(session, plan, log);
+  const written = writes.written.length;
   const failure =
     writeFailure(folder, wanted, writes) ??
     planFailure(folder, plan, maySee) ??
@@ -131,11 +136,10 @@ export async function recoverFolder(
   for (const line of leftovers(plan, writes, maySee)) log(warning(line));
   warn();
   log(describeEnd(folder, folder.path, namesFromBackup(plan).length - (wanted - written)));
-  return {
-    report: { ...reportOf(folder, plan.older), ...planReport(plan, maySee), written, left: wanted - written },
-    failure,
-  };
+  return { report: { ...report, written, left: wanted - written }, failure };
 }
+
+const NO_WRITES: FolderWrites = { written: [], withoutMetadata: [], failed: new Map() };
 
 function overwrites({ state, willWrite }: PlannedSecret): boolean {
   return willWrite && OVERWRITTEN.has(state);
@@ -153,18 +157,6 @@ async function confirmPlan(
   await confirm({ prompt, expected: 'yes', otherwise: 'nothing was written' }, process, signal);
 }
 
-/** Why secrets may be missing or wrong although all that was planned is written. */
-function planFailure(folder: RecoveredFolder, plan: FolderPlan, maySee: MaySee): Failure | undefined {
-  const forbidden = plan.secrets.filter(({ state }) => state === 'forbidden').length;
-  return (
-    incomplete(folder, forbidden) ??
-    stillDeleted(folder, plan, maySee) ??
-    outdatedFailure(folder, namesFromBackup(plan)) ??
-    notBackFailure(folder, plan.onlyDeleted, maySee) ??
-    discardedNotice(folder, namesFromBackup(plan), maySee)
-  );
-}
-
 /**
  * Writes the secrets of a folder to a new file, as one JSON object with their relative names as keys.
  * @throws {Failure} `config` if the file cannot be written
@@ -172,22 +164,26 @@ function planFailure(folder: RecoveredFolder, plan: FolderPlan, maySee: MaySee):
 export function saveFolder(
   folder: RecoveredFolder,
   file: string,
-  { may, maySee }: Pick<FolderAccess, 'may' | 'maySee'>,
+  { may, maySee, commandFor }: Pick<FolderAccess, 'may' | 'maySee'> & Pick<FolderRecovery, 'commandFor'>,
   log: FolderTerminal['log'],
 ): FolderOutcome {
   const isAllowed = (name: string): boolean => may('read', name) && maySee(name);
-  const secrets = folder.secrets.filter(({ name }) => isAllowed(name));
+  const all = [...folder.secrets, ...(folder.fileOnly ?? [])];
+  const secrets = all.filter(({ name }) => isAllowed(name));
+  const names = secrets.map(({ name }) => name);
+  const gaps = gapsOf(folder, () => true);
+  const report = reportOf(folder, gaps.older);
+  const doubt = doubtAboutFolder(folder, names, maySee, commandFor);
+  if (doubt !== undefined) return { report: { ...report, written: 0, left: names.length }, failure: doubt };
   writePrivateFile(file, Object.fromEntries(secrets.map(({ name, data }) => [name, data])));
   log(`\n${file}: has the values of ${countOf(secrets.length)}, without their metadata`);
-  const gaps = gapsOf(folder, () => true);
-  const names = secrets.map(({ name }) => name);
   for (const line of allWarnings(folder, gaps, names, maySee)) log(warning(line));
   log(describeEnd(folder, file, secrets.length));
   return {
-    report: { ...reportOf(folder, gaps.older), written: secrets.length, left: 0 },
+    report: { ...report, written: secrets.length, left: 0 },
     failure:
-      incomplete(folder, folder.secrets.length - secrets.length) ??
-      outdatedFailure(folder, names) ??
+      forbiddenFailure(folder, all.length - secrets.length) ??
+      unreadableFailure(folder, true, maySee) ??
       notBackFailure(folder, gaps.onlyDeleted, maySee) ??
       discardedNotice(folder, names, maySee),
   };
@@ -200,11 +196,22 @@ function describeResult({ secrets }: FolderPlan, wanted: number, written: number
 }
 
 function reportOf(
-  { path, backup, made, damaged, moved, unchecked, replaced, rolledBackTo }: RecoveredFolder,
+  { path, backup, made, damaged, moved, unchecked, unread, replaced, rolledBackTo }: RecoveredFolder,
   older: readonly OlderBackup[],
 ): Omit<FolderReport, 'written' | 'left'> {
   const counts = older.map((each) => ({ backup: each.backup, count: each.names.length }));
-  return { path, backup, made, damaged, moved, unchecked, replaced, rolledBackTo, older: counts };
+  return {
+    path,
+    backup,
+    made,
+    damaged,
+    moved: moved ?? [],
+    unchecked,
+    unread,
+    replaced,
+    rolledBackTo,
+    older: counts,
+  };
 }
 
 function planReport(
@@ -219,8 +226,8 @@ function planReport(
 }
 
 /** What is not as it was in the backup. */
-function leftovers({ secrets }: FolderPlan, writes: FolderWrites | undefined, maySee: MaySee): string[] {
-  const written = new Set(writes?.written);
+function leftovers({ secrets }: FolderPlan, writes: FolderWrites, maySee: MaySee): string[] {
+  const written = new Set(writes.written);
   const namesOf = (some: FolderPlan['secrets']): string[] => some.map(({ secret }) => secret.name);
   const line = (names: readonly string[], what: string, fix: string): string[] =>
     names.length === 0 ? [] : [`${countOf(names.length)} ${what}${listNames(names, maySee)}. ${fix}`];
@@ -231,7 +238,7 @@ function leftovers({ secrets }: FolderPlan, writes: FolderWrites | undefined, ma
       'For the values of the backup, add --overwrite',
     ),
     ...line(
-      writes?.withoutMetadata ?? [],
+      writes.withoutMetadata,
       'written without the metadata of the backup',
       'OpenBao has other metadata, or your token lacks read and create on metadata/. A second run with such a token adds it',
     ),
@@ -248,62 +255,9 @@ function leftovers({ secrets }: FolderPlan, writes: FolderWrites | undefined, ma
   ];
 }
 
-function writeFailure(
-  { path }: RecoveredFolder,
-  wanted: number,
-  writes: FolderWrites | undefined,
-): Failure | undefined {
-  const cause = writes?.stopped ?? writes?.failed.values().next().value;
-  if (writes === undefined || cause === undefined) return undefined;
+function writeFailure({ path }: RecoveredFolder, wanted: number, writes: FolderWrites): Failure | undefined {
+  const cause = writes.stopped ?? writes.failed.values().next().value;
+  if (cause === undefined) return undefined;
   const message = words`${path}: ${wanted - writes.written.length} of ${countOf(wanted)} not written: ${cause.words}`;
   return cause.with({ message, cause, hint: cause.hintWords ?? 'The same command writes what is left.' });
-}
-
-/** The live server has later values of these than the backup, so `--overwrite` is the second choice. */
-function stillDeleted(folder: RecoveredFolder, { secrets }: FolderPlan, maySee: MaySee): Failure | undefined {
-  const left = secrets.filter(({ state, willWrite }) => state === 'changedThenDeleted' && !willWrite);
-  if (left.length === 0) return undefined;
-  const names = listNames(
-    left.map(({ secret }) => secret.name),
-    maySee,
-  );
-  const undeletable = left.filter(({ current }) => current.isDestroyed !== true);
-  const first = undeletable.find(({ secret }) => maySee(secret.name));
-  const command =
-    first === undefined
-      ? 'bao kv undelete'
-      : undeleteCommand(inFolder(folder, first.secret.name), first.current.version);
-  const later = [
-    undeletable.length > 0 && `OpenBao still has the latest ones: undelete each, as in ${command}`,
-    undeletable.length < left.length &&
-      'Where the latest version is destroyed, OpenBao may have an earlier one: see bao kv metadata get and bao kv rollback',
-  ];
-  return new Failure(
-    'object-missing',
-    `${folder.path}: not all is back: ${countOf(left.length)} changed since the backup, and then deleted${names}`,
-    {
-      hint: `For the older values of the backup, add --overwrite. ${later.filter(Boolean).toReversed().join('. ')}`,
-    },
-  );
-}
-
-/** Secrets of the chosen backup that the token or OpenBao has refused. */
-function incomplete({ path, unreadable }: RecoveredFolder, forbidden: number): Failure | undefined {
-  if (forbidden > 0) {
-    return new Failure(
-      'server-forbidden',
-      `${path}: ${countOf(forbidden)} not recovered: your token is not permitted`,
-      {
-        hint: 'It needs read, create and update on each secret, or read and list for --file. Run the command again with such a token.',
-      },
-    );
-  }
-  if (unreadable.length === 0) return undefined;
-  return new Failure(
-    'server-failed',
-    `${path}: not all is back: OpenBao does not return ${unreadable.length} of its entries`,
-    {
-      hint: 'Their names have an empty segment, or their only key is "error". Only a restore of the whole backup brings them back.',
-    },
-  );
 }

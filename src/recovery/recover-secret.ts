@@ -1,14 +1,16 @@
 import type { RecoveredSecret, RecoveredVersion } from '../api/recovered.ts';
+import { Failure } from '../base/failure.ts';
 import { writePrivateFile } from '../base/new-file.ts';
 import { confirm } from '../base/prompt.ts';
 import { undeleteCommand } from './kv-commands.ts';
 import { apiPath } from './kv-path.ts';
-import { isSameJson } from './kv-settings.ts';
+import { isSameTime, isSameValues } from './kv-settings.ts';
 import { identifyServer, requireConsentToOverwrite, type Consent } from './live/identity.ts';
 import { readCurrent, writeBack, writeMetadata, type CurrentSecret } from './live/kv.ts';
 import { closeMetadataGap, readMetadataGap } from './live/metadata.ts';
 import type { Permissions } from './live/permissions.ts';
 import type { LiveServer } from './live/server.ts';
+import { whyFileOnly } from './odd-secrets.ts';
 import type { FolderFlags, FolderTerminal } from './recover-folder.ts';
 import { describeKeys, SAME_VALUES } from './versions.ts';
 
@@ -35,13 +37,14 @@ export async function writeVersion(
     log(`\n${file}: has ${name}${settings && `, but not its metadata (${settings})`}`);
     return true;
   }
+  requireWritable(secret, version);
   const current = await readCurrent(live, secret);
   const server = await identifyServer(live, secret.clusterId);
   log(`\n${server.description}\n${describeCurrent(secret, current)}`);
   // Another write of a wrong value could push the right one out of max_versions.
-  if (isSameJson(current.data, version.data))
+  if (isSameValues(secret.engine, current.data, version.data))
     return addMetadata(session, secret, { yes, process, log, signal });
-  if (current.data !== undefined) requireConsentToOverwrite(server, { yes, otherCluster });
+  if (hasValues(current)) requireConsentToOverwrite(server, { yes, otherCluster });
   if (!(await agreesToWrite(name, `make ${name} the latest one there`, { yes, process, log, signal })))
     return false;
   if (current.version === 0 && settings !== '')
@@ -49,6 +52,18 @@ export async function writeVersion(
   const made = await writeBack(live, secret, version, current);
   log(`${secret.path}: ${name} is back${made === undefined ? '' : ` as version ${made}`}`);
   return true;
+}
+
+function hasValues({ data, unreadable }: CurrentSecret): boolean {
+  return data !== undefined || unreadable !== undefined;
+}
+
+function requireWritable({ path, engine, name }: RecoveredSecret, { data }: RecoveredVersion): void {
+  const reason = whyFileOnly(engine, name, data);
+  if (reason === undefined) return;
+  throw new Failure('server-failed', `${path}: nothing was written: ${reason}`, {
+    hint: 'To get its values, add --file.',
+  });
 }
 
 /** For a secret that has the values already: writes the metadata that an earlier run had to leave out. */
@@ -102,14 +117,16 @@ async function restoreMetadata({ live, permissions }: Session, secret: Recovered
 
 function describeCurrent(
   secret: RecoveredSecret,
-  { version, time, isDestroyed, data }: CurrentSecret,
+  { version, time, isDestroyed, unreadable, data }: CurrentSecret,
 ): string {
+  if (unreadable === 'damaged') return 'The running OpenBao fails to read this secret.';
+  if (unreadable === 'error-key') return 'The running OpenBao has: error';
   if (data !== undefined) {
     const number = version === undefined ? '' : ` version ${version}`;
     return `The running OpenBao has${number}: ${describeKeys(data)}`;
   }
   if (!version) return 'The running OpenBao does not have this secret.';
   const deleted = `In the running OpenBao it was deleted after version ${version}.`;
-  if (isDestroyed === true || secret.versions.some((each) => each.time === time)) return deleted;
+  if (isDestroyed === true || secret.versions.some((each) => isSameTime(each.time, time))) return deleted;
   return `${deleted} The backup does not have that version. To get it back instead: ${undeleteCommand(secret, version)}`;
 }

@@ -1,6 +1,7 @@
-import type { RecoveredSecret, RecoveredVersion } from '../api/recovered.ts';
+import type { Origin, RecoveredSecret, RecoveredVersion } from '../api/recovered.ts';
 import { Failure } from '../base/failure.ts';
 import { shellWord } from '../base/shell.ts';
+import { UNPRINTABLE } from './kv-path.ts';
 
 /** A backup that was made after a mistake has the wrong values too. */
 export const SAME_VALUES =
@@ -19,10 +20,14 @@ export function chooseVersion(
     number === undefined ? versions[0] : versions.find(({ version }) => String(version) === number);
   if (found !== undefined) return found;
   const known = versions.map(({ version }) => version ?? 'one without a number').join(', ');
-  throw new Failure('config', `--secret-version: ${path} has no version ${String(number)} in this backup`, {
+  const isUnreadable = secret.unreadableVersions?.includes(Number(number)) === true;
+  const what = `${isUnreadable ? 'readable ' : ''}version ${String(number)}`;
+  throw new Failure('config', `--secret-version: ${path} has no ${what} in this backup`, {
     hint: [
       `It has ${known}.`,
-      'Without --backup, the older backups of this secret are searched too.',
+      secret.lostIn === undefined
+        ? 'Without --backup, the older backups of this secret are searched too.'
+        : 'No other backup that could be read has that version.',
       ...earlierWarning(secret).map((text) => `Also, ${text}`),
     ].join(' '),
   });
@@ -43,34 +48,62 @@ export function describeSecret(secret: RecoveredSecret): string {
   ].join('\n');
 }
 
-/** Why the newest version that was found may not be the last one that the server had. */
-export function warningsAbout({
-  damaged,
+/** That the latest version of a secret has no values; undefined if it has. */
+export function lostLatest({
   destroyedVersion,
-  moved = [],
-  rolledBackTo,
-  ...secret
-}: Pick<
-  RecoveredSecret,
-  'damaged' | 'destroyedVersion' | 'moved' | 'rolledBackTo' | 'created' | 'earlier'
->): string[] {
+  unreadableVersions: [unreadable = 0] = [],
+  versions,
+}: RecoveredSecret): string | undefined {
+  if (destroyedVersion !== undefined) return `its latest version, ${destroyedVersion}, was destroyed`;
+  return unreadable > (versions[0]?.version ?? 0)
+    ? `its latest version, ${unreadable}, is damaged`
+    : undefined;
+}
+
+/** What to know about the versions that were found, and about the backup that has them. */
+export function warningsAbout(secret: RecoveredSecret): string[] {
+  const { lostIn, backup, versions, unreadableVersions = [] } = secret;
+  const lost = lostLatest(secret);
+  const isFromOlder = lost === undefined && lostIn !== undefined && lostIn !== backup;
+  const damaged = unreadableVersions.filter((number) => !versions.some(({ version }) => version === number));
   return [
     ...earlierWarning(secret),
-    ...(destroyedVersion === undefined
-      ? []
-      : [
-          `its latest version, ${destroyedVersion}, was destroyed: only an older backup can have it (--before)`,
-        ]),
+    ...(lost === undefined ? [] : [lost]),
+    ...(isFromOlder ? [`its latest version is destroyed or damaged in the newer backup ${lostIn}`] : []),
+    ...(damaged.length === 0 ? [] : [`versions that are listed, but cannot be read: ${damaged.join(', ')}`]),
+    ...warningsAboutBackup(secret),
+  ];
+}
+
+/** Why other backups may have later values. */
+export function warningsAboutBackup({
+  damaged,
+  moved = [],
+  rolledBackTo,
+  passedOver,
+}: Pick<Origin, 'damaged' | 'moved' | 'rolledBackTo' | 'passedOver'>): string[] {
+  return [
     ...(rolledBackTo === undefined
       ? []
       : [
           `a restore of another backup has discarded the data of this one. For the restored values, use --backup=${shellWord(rolledBackTo)}`,
+        ]),
+    ...(passedOver === undefined
+      ? []
+      : [
+          `a restore has discarded the data of a newer backup. For the values from before that restore, use --backup=${shellWord(passedOver)}`,
         ]),
     ...moved
       .slice(0, 1)
       .map((key) => `${key} is newer, and has this engine at another path: for a later value, use that path`),
     ...damaged.map((key) => `${key} is newer, but damaged or unreadable: it may have had a later value`),
   ];
+}
+
+/** Names the backups that a search has left out. @param keys at least one, in the order of the search */
+export function describeUnread(keys: readonly string[]): string {
+  const which = keys.length === 1 ? `1 other backup was` : `${keys.length} other backups were`;
+  return `${which} not read, from ${keys[0]} back. To search there, add --before or --backup.`;
 }
 
 function earlierWarning({ created, earlier }: Pick<RecoveredSecret, 'created' | 'earlier'>): string[] {
@@ -90,5 +123,5 @@ export function describeKeys(data: RecoveredVersion['data']): string {
 
 /** A name from a backup, for a terminal. */
 export function printableName(name: string): string {
-  return name.replace(/\p{Cc}/gu, encodeURIComponent);
+  return name.toWellFormed().replace(new RegExp(UNPRINTABLE, 'gu'), encodeURIComponent);
 }

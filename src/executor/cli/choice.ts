@@ -43,7 +43,7 @@ function remarkOn({ address }: Candidate, { address: given, jobName }: Settings)
 }
 
 /** The user's command with another backup, and nothing else changed: a dry run must stay one. A Job does not know what its user has typed. */
-function repeatWith(key: string, command: Command, typed: Typed): string | undefined {
+export function repeatWith(key: string, command: Command, typed: Typed): string | undefined {
   const { argument, flags = {}, settings } = typed;
   const { jobName, cluster = '', namespace = 'default' } = settings;
   if (jobName !== undefined) {

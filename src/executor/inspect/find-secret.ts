@@ -2,68 +2,87 @@ import { firstNames } from '../../base/first-names.ts';
 import { apiPath, asFolder, folderPath } from '../../recovery/kv-path.ts';
 import { changedSettings } from '../../recovery/kv-settings.ts';
 import type { Miss, RecoveredSecret, RecoveredVersion, SecretLocation } from '../../api/recovered.ts';
-import { wasDeleted, type Metadata, type OpenedBackup } from '../../archive/opened-backup.ts';
+import { printableName } from '../../recovery/versions.ts';
+import {
+  UnreadableEntry,
+  wasDeleted,
+  type Metadata,
+  type OpenedBackup,
+} from '../../archive/opened-backup.ts';
 import { locate, type Absence } from './locate.ts';
 
 /** A secret in one backup. */
 export interface SecretInBackup {
   readonly secret: Omit<RecoveredSecret, 'backup' | 'made' | 'damaged'>;
+  /** The number of its latest version, even if that has no values; 0 in KV version 1. */
+  readonly latest: number;
+  /** When the versions were written that its metadata lists, by their numbers. */
+  readonly written: ReadonlyMap<number, string>;
 }
 
 /** Names of a folder that a hint shows. */
 const SHOWN_NAMES = 200;
 
 /**
- * Finds a secret in a backup, with all versions that can still be read.
+ * Finds a secret in a backup, with all versions that can still be read. That may be none.
  * @param path from the root namespace, as `secretPath` returns it
  */
 export async function findSecret(backup: OpenedBackup, path: string): Promise<SecretInBackup | Absence> {
   const located = await locate(backup, path);
   if (!('location' in located)) return located;
   const { location } = located;
-  const found = location.name === '' ? undefined : await readSecret(backup, location);
-  if (found === undefined || found.versions.length === 0)
-    return { miss: await explainMiss(backup, location, path) };
-  return { secret: { path, ...location, ...found } };
+  const read = location.engine === 1 ? readPlain : readVersioned;
+  const found = location.name === '' ? undefined : await read(backup, { path, ...location });
+  return found ?? { miss: await explainMiss(backup, location, path) };
 }
 
-/** All versions of a secret that still have their data, and its settings. */
-async function readSecret(
-  backup: OpenedBackup,
-  secret: SecretLocation,
-): Promise<
-  Pick<RecoveredSecret, 'versions' | 'created' | 'metadata' | 'mountRequiresCas' | 'destroyedVersion'>
-> {
-  if (secret.engine === 1) {
-    const data = await backup.readPlain(secret);
-    return { metadata: {}, versions: data === undefined ? [] : [{ deleted: false, data }] };
-  }
-  const stored = await backup.metadata(secret);
-  if (stored === undefined) return { metadata: {}, versions: [] };
-  const config = await backup.config(secret);
+type Place = SecretLocation & { readonly path: string };
+
+async function readPlain(backup: OpenedBackup, place: Place): Promise<SecretInBackup | undefined> {
+  const data = await backup.readPlain(place);
+  if (data === undefined) return undefined;
+  const secret = { ...place, metadata: {}, versions: [{ deleted: false, data }] };
+  return { secret, latest: 0, written: new Map() };
+}
+
+async function readVersioned(backup: OpenedBackup, place: Place): Promise<SecretInBackup | undefined> {
+  const stored = await backup.metadata(place);
+  if (stored === undefined || stored.current_version === 0) return undefined;
+  const config = await backup.config(place);
   const latest = stored.current_version;
-  return {
-    versions: await readVersions(backup, secret, stored),
+  const secret = {
+    ...place,
+    ...(await readVersions(backup, place, stored)),
     created: stored.created_time,
     metadata: changedSettings(stored),
     ...(config.cas_required === true && { mountRequiresCas: true }),
     ...(stored.versions[latest]?.destroyed && { destroyedVersion: latest }),
   };
+  const times = Object.entries(stored.versions).map(
+    ([number, state]) => [Number(number), state.created_time] as const,
+  );
+  return { secret, latest, written: new Map(times) };
 }
 
 async function readVersions(
   backup: OpenedBackup,
   secret: SecretLocation,
   stored: Metadata,
-): Promise<RecoveredVersion[]> {
+): Promise<Pick<RecoveredSecret, 'versions' | 'unreadableVersions'>> {
   const versions: RecoveredVersion[] = [];
-  for (const [number, state] of Object.entries(stored.versions)) {
+  const unreadable: number[] = [];
+  for (const [number, state] of Object.entries(stored.versions).toReversed()) {
     if (state.destroyed) continue;
     const version = Number(number);
-    const data = await backup.readVersion(secret, version, state);
-    versions.unshift({ version, time: state.created_time, deleted: wasDeleted(backup, state), data });
+    try {
+      const data = await backup.readVersion(secret, version, state);
+      versions.push({ version, time: state.created_time, deleted: wasDeleted(backup, state), data });
+    } catch (error) {
+      if (!(error instanceof UnreadableEntry)) throw error;
+      unreadable.push(version);
+    }
   }
-  return versions;
+  return { versions, ...(unreadable.length > 0 && { unreadableVersions: unreadable }) };
 }
 
 async function explainMiss(
@@ -73,7 +92,7 @@ async function explainMiss(
 ): Promise<Partial<Miss>> {
   const readPath = apiPath(location, 'data');
   const listPath = folderPath(location);
-  const names = (await backup.list(asFolder(location))).map(({ name }) => name);
+  const names = (await backup.list(asFolder(location))).map(({ name }) => printableName(name));
   if (names.length === 0) return { readPath, location };
   const hint = `Name one of its secrets: ${firstNames(names, SHOWN_NAMES)}. For all of them, add --recursive.`;
   return {

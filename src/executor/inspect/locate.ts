@@ -4,12 +4,18 @@ import type { Mount, MountTables } from '../../archive/opened-backup.ts';
 
 /** A backup does not have what is searched. A miss has a failure if its cause is more specific than "not found". */
 export type Absence =
-  | { readonly miss: Partial<Miss>; readonly deletedVersions?: DeletedVersions }
+  | { readonly miss: Partial<Miss>; readonly deletions?: Deletions }
   /** Its namespace is sealed or locked, so the backup may have it. */
   | { readonly closed: Required<Miss['failure']> };
 
-/** When the deleted latest versions in a folder were written, in milliseconds, by relative names. A backup still has their values. */
-export type DeletedVersions = ReadonlyMap<string, number>;
+/** When a deleted version was written and deleted, in milliseconds. A backup still has its values. */
+export interface Deletion {
+  readonly written: number;
+  readonly deleted: number;
+}
+
+/** The deleted latest versions in a folder, by relative names. */
+export type Deletions = ReadonlyMap<string, Deletion>;
 
 /** The KV engine that serves a path. */
 export interface Located {

@@ -4,48 +4,24 @@ import type { SecretLocation } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { apiPath, folderPath, type KvPath } from '../../recovery/kv-path.ts';
 import { changedSettings } from '../../recovery/kv-settings.ts';
+import { whyFileOnly, whyUnaddressable } from '../../recovery/odd-secrets.ts';
 import {
   UnreadableEntry,
   wasDeleted,
   type Metadata,
   type OpenedBackup,
 } from '../../archive/opened-backup.ts';
-import { locate, type Absence, type DeletedVersions, type Located } from './locate.ts';
+import { locate, type Absence, type Deletion, type Deletions, type Located } from './locate.ts';
 import { walkFolder } from './walk-folder.ts';
 
 /** A folder in one backup. */
-export interface FolderInBackup extends FolderPast {
+export interface FolderInBackup {
   readonly folder: Omit<RecoveredFolder, 'backup' | 'made' | 'damaged' | 'older' | 'unchecked'>;
-}
-
-/** What a backup records of earlier changes in a folder, also if all its secrets are deleted. */
-export interface FolderPast {
-  readonly changes: FolderChanges;
-  readonly deletedVersions: DeletedVersions;
-  /** When these versions were deleted. */
-  readonly deletionTimes: ReadonlyMap<string, number>;
-}
-
-/** Times in milliseconds that the counts in manifests do not show: a creation hides the removal of another secret. */
-export interface FolderChanges {
-  /** When its secrets were created. */
-  readonly created: number[];
-  /** When their latest versions were deleted. */
-  readonly deleted: number[];
-  /** When their destroyed latest versions were written. OpenBao does not record when a version is destroyed. */
-  readonly destroyed: number[];
+  readonly deletions: Deletions;
 }
 
 /** Names and values of one run, in characters of JSON. Encryption and the report need several times that in memory. */
 const MAX_SIZE = 64 * 2 ** 20;
-
-interface Collected {
-  readonly secrets: FolderSecret[];
-  readonly deleted: string[];
-  readonly deletedVersions: Map<string, number>;
-  readonly deletionTimes: Map<string, number>;
-  readonly changes: FolderChanges;
-}
 
 /**
  * Reads the latest version of every secret below a path. A folder whose secrets were all deleted is a miss.
@@ -56,24 +32,24 @@ export async function readFolder(
   backup: OpenedBackup,
   path: string,
   maxSize = MAX_SIZE,
-): Promise<FolderInBackup | Absence | (Absence & FolderPast)> {
+): Promise<FolderInBackup | Absence> {
   const located = await locate(backup, path);
   if (!('location' in located)) return located;
   const { location } = located;
-  const found: Collected = {
-    secrets: [],
-    deleted: [],
-    deletedVersions: new Map(),
-    deletionTimes: new Map(),
-    changes: { created: [], deleted: [], destroyed: [] },
-  };
+  const [secrets, fileOnly, deleted]: [FolderSecret[], FolderSecret[], string[]] = [[], [], []];
+  const deletions = new Map<string, Deletion>();
   let size = 0;
   const unreadable = await walkFolder(backup, location, async (secret, name, metadata) => {
     if (size > maxSize) return;
-    const latest = await readLatest(backup, { secret, name }, metadata, found);
-    if (latest === undefined) found.deleted.push(name);
-    else found.secrets.push({ name, ...latest });
+    const latest = await readLatest(backup, secret, metadata);
     size += name.length + JSON.stringify(latest ?? '').length;
+    if (latest !== undefined && 'data' in latest) {
+      (whyFileOnly(secret.engine, name, latest.data) ? fileOnly : secrets).push({ name, ...latest });
+      return;
+    }
+    deleted.push(name);
+    // The live server is asked about these.
+    if (latest !== undefined && !whyUnaddressable(name)) deletions.set(name, latest);
   });
   if (size > maxSize) {
     throw new Failure('config', `${path}/: has more than ${maxSize / 2 ** 20} MiB of secrets`, {
@@ -81,44 +57,36 @@ export async function readFolder(
     });
   }
   const hasNamesake = await isSecret(backup, location);
-  const { changes, deletedVersions, deletionTimes } = found;
-  if (found.secrets.length + unreadable.length === 0)
-    return { ...missAt(path, location, hasNamesake), changes, deletedVersions, deletionTimes };
+  if (secrets.length + fileOnly.length + unreadable.length === 0)
+    return { ...missAt(path, location, hasNamesake), deletions };
   const folder = {
     ...location,
     path: `${path}/`,
     settings: await readSettings(backup, located),
-    secrets: found.secrets.toSorted((one, other) => (one.name < other.name ? -1 : 1)),
-    deleted: found.deleted.toSorted(),
-    unreadable,
+    secrets: secrets.toSorted(byName),
+    fileOnly: fileOnly.toSorted(byName),
+    deleted: deleted.toSorted(),
+    unreadable: [...unreadable, ...fileOnly.map(({ name }) => name)].toSorted(),
     hasNamesake,
   };
-  return { folder, changes, deletedVersions, deletionTimes };
+  return { folder, deletions };
 }
 
-/** @returns undefined if the latest version was deleted or destroyed */
+const byName = (one: FolderSecret, other: FolderSecret): number => (one.name < other.name ? -1 : 1);
+
+/** @returns undefined if the latest version was destroyed */
 async function readLatest(
   backup: OpenedBackup,
-  { secret, name }: { readonly secret: KvPath; readonly name: string },
+  secret: KvPath,
   listed: Metadata | undefined,
-  { changes, deletedVersions, deletionTimes }: Collected,
-): Promise<Omit<FolderSecret, 'name'> | undefined> {
+): Promise<Omit<FolderSecret, 'name'> | Deletion | undefined> {
   if (secret.engine === 1) return { metadata: {}, data: required(await backup.readPlain(secret)) };
   const stored = required(listed ?? (await backup.metadata(secret)));
   const version = stored.current_version;
   const latest = stored.versions[version];
-  if (stored.created_time !== undefined) changes.created.push(Date.parse(stored.created_time));
-  if (latest === undefined) return undefined;
-  if (latest.destroyed) {
-    changes.destroyed.push(Date.parse(latest.created_time));
-    return undefined;
-  }
-  if (wasDeleted(backup, latest)) {
-    changes.deleted.push(Date.parse(latest.deletion_time));
-    deletedVersions.set(name, Date.parse(latest.created_time));
-    deletionTimes.set(name, Date.parse(latest.deletion_time));
-    return undefined;
-  }
+  if (latest === undefined || latest.destroyed) return undefined;
+  if (wasDeleted(backup, latest))
+    return { written: Date.parse(latest.created_time), deleted: Date.parse(latest.deletion_time) };
   const data = await backup.readVersion(secret, version, latest);
   const times = {
     time: latest.created_time,

@@ -9,8 +9,9 @@ import type { HelpText } from '../../base/help.ts';
 import { parseTime } from '../../base/parse-time.ts';
 import { describeEarlierTarget } from '../../health/earlier-targets.ts';
 import type { BackupStatus } from '../../health/history.ts';
+import { doubtAboutSecret, flagsFor, type CommandFor } from '../../recovery/doubts.ts';
 import { createOneTimeKey } from '../../recovery/envelope.ts';
-import { apiPath, folderPath, secretPath } from '../../recovery/kv-path.ts';
+import { apiPath, folderPath, namespaceIn, secretPath } from '../../recovery/kv-path.ts';
 import { writeVersion } from '../../recovery/recover-secret.ts';
 import { chooseVersion, describeSecret } from '../../recovery/versions.ts';
 import { hiddenFolder } from '../../recovery/live/folder-access.ts';
@@ -50,7 +51,14 @@ export interface RecoverOptions extends AsOfFlag, CopyFlag, FolderFlags, OpenFla
 /** The JSON output of `recover`. It has no values. */
 export interface Recovered extends Omit<
   RecoveredSecret,
-  'versions' | 'metadata' | 'mountId' | 'clusterId' | 'mountRequiresCas' | 'name'
+  | 'versions'
+  | 'metadata'
+  | 'mountId'
+  | 'clusterId'
+  | 'mountRequiresCas'
+  | 'name'
+  | 'isUndisputed'
+  | 'isRestoredSearched'
 > {
   readonly versions: readonly (Omit<RecoveredVersion, 'data'> & { readonly keys: readonly string[] })[];
   /** Whether a version was written to the running OpenBao or to a file. */
@@ -68,6 +76,8 @@ export interface BackupSource {
   readonly runExecutor: (args: readonly [string, ...string[]]) => Promise<Readonly<Record<string, unknown>>>;
   /** While retention is held: name of the last backup that has the lost data. */
   readonly lastGood?: string | undefined;
+  /** The user's command with a choice that ends a doubt. */
+  readonly commandFor?: CommandFor;
   /** Called if the search ends without the secret. */
   readonly onMiss?: () => void;
   /** Called once a whole engine is back in the live server, with whether it had to be enabled. */
@@ -115,8 +125,16 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
       const access = await connect('change');
       const cluster = await findAppliedCluster(access, name, { log, signal });
       const inCopy = (key: string | undefined) => key && keyWith(cluster, options, key);
-      const commandFor = ({ key, id = key }: Candidate): string =>
-        repeatCommand(command, access, [path, cluster.metadata.name], { backup: id, before: undefined });
+      const repeatWith: CommandFor = ({ backup, version, path: other }) => {
+        const operand = other?.slice(namespaceIn(process.env).length) ?? path;
+        const changes = {
+          backup,
+          before: undefined,
+          secretVersion: version?.toString() ?? options.secretVersion,
+        };
+        return repeatCommand(command, access, [operand, cluster.metadata.name], changes);
+      };
+      const commandFor = ({ key, id = key }: Candidate): string => repeatWith({ backup: id });
       const source: BackupSource = {
         runExecutor: (args) =>
           execInSandboxPod(access, cluster, args, {
@@ -127,6 +145,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
             unsealKeys,
             commandFor,
           }),
+        commandFor: repeatWith,
         lastGood: inCopy(cluster.status?.backup?.retentionHeld?.lastGood),
         onMiss: () => notSearched(cluster.status?.backup?.earlierTargets).forEach((line) => log(line)),
         onEngineRecovered: (isNew) => logAttention(adviceAfterRecovery(cluster, isNew), access, log),
@@ -167,7 +186,8 @@ async function search(
       if (asFailure(error).code === 'object-missing') source.onMiss?.();
       throw error;
     });
-  const result = await key.decrypt(report.envelope);
+  const sent = await key.decrypt(report.envelope);
+  const result = ('miss' in sent ? sent.withheld : undefined) ?? sent;
   if ('miss' in result) source.onMiss?.();
   return { path, permissions, result };
 }
@@ -194,7 +214,13 @@ export async function recoverFolderInto(
   const searchIn = async (backup: string): Promise<Found> =>
     (await search(live, source, { ...options, recursive: true, backup, before: undefined })).result;
   if ('folder' in result) {
-    const outcome = await recoverFolder({ live, permissions, searchIn }, result.folder, options, terminal);
+    const { commandFor = flagsFor } = source;
+    const outcome = await recoverFolder(
+      { live, permissions, searchIn, commandFor },
+      result.folder,
+      options,
+      terminal,
+    );
     const { engineAction } = outcome.report;
     if (outcome.failure === undefined && engineAction !== undefined && result.folder.name === '')
       source.onEngineRecovered?.(engineAction === 'enable');
@@ -211,7 +237,7 @@ export async function recoverFolderInto(
 
 /**
  * Recovers one secret. Nothing of the backup is shown until the live server confirms that the token may read it.
- * @throws {Failure} `server-forbidden` if it may not, whether or not the backup has the secret
+ * @throws {Failure} `server-forbidden` if it may not, whether or not the backup has the secret; `object-missing` for a doubt about the value
  */
 export async function recoverInto(
   live: LiveServer,
@@ -227,6 +253,8 @@ export async function recoverInto(
   await permissions.requireRead(apiPath(await liveLocation(live, secret), 'data'), path);
   terminal.log(`\n${describeSecret(secret)}`);
   const version = chooseVersion(secret, options.secretVersion);
+  const doubt = doubtAboutSecret(secret, options, source.commandFor ?? flagsFor);
+  if (doubt !== undefined) throw doubt;
   const written = await writeVersion({ live, permissions }, secret, version, { ...options, ...terminal });
   const { namespace, mount, engine, backup, made, damaged, moved, rolledBackTo, destroyedVersion } = secret;
   const versions = secret.versions.map(({ data, ...one }) => ({ ...one, keys: Object.keys(data) }));
@@ -241,6 +269,9 @@ export async function recoverInto(
     moved,
     rolledBackTo,
     destroyedVersion,
+    unreadableVersions: secret.unreadableVersions,
+    lostIn: secret.lostIn,
+    passedOver: secret.passedOver,
     created: secret.created,
     earlier: secret.earlier,
     versions,

@@ -2,6 +2,7 @@ import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import { Failure } from '../../base/failure.ts';
 import { apiPath, inFolder } from '../kv-path.ts';
 import { hasSettings } from '../kv-settings.ts';
+import { addressable } from '../odd-secrets.ts';
 import { liveLocation } from './mounts.ts';
 import type { Capability, Permissions } from './permissions.ts';
 import type { LiveServer } from './server.ts';
@@ -30,8 +31,8 @@ export async function readFolderAccess(
   folder: RecoveredFolder,
 ): Promise<FolderAccess> {
   const location = await liveLocation(live, folder);
-  const dataPath = (name: string): string => apiPath(inFolder(location, name), 'data');
-  const metadataPath = (name: string): string => apiPath(inFolder(location, name), 'metadata');
+  const dataPath = (name: string): string => apiPath(inFolder(location, addressable(name)), 'data');
+  const metadataPath = (name: string): string => apiPath(inFolder(location, addressable(name)), 'metadata');
   const own = folder.secrets.map(({ name }) => name);
   const names = [
     ...own,

@@ -3,7 +3,7 @@ import type { RecoveredSecret } from '../../api/recovered.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { Failure } from '../../base/failure.ts';
 import { apiPath, inFolder, keysIn, type KvPath } from '../kv-path.ts';
-import { hasSettings, isSameJson } from '../kv-settings.ts';
+import { hasSettings, isSameTime, isSameValues } from '../kv-settings.ts';
 import { planEngine, type EngineAction } from './engine.ts';
 import { foldersAbove, type FolderAccess } from './folder-access.ts';
 import { readValues, type CurrentSecret } from './kv.ts';
@@ -19,6 +19,7 @@ import type { LiveServer } from './server.ts';
  * - `withoutMetadata`, `otherMetadata`: it has the same values, but see {@link MetadataGap}.
  * - `changed`: it has other values.
  * - `changedThenDeleted`: another version was deleted or destroyed. A write could push later values out of `max_versions`.
+ * - `damaged`: the live server fails to read it.
  * - `forbidden`: the token may not read it, or may not make the write that it needs.
  */
 export type SecretState =
@@ -29,6 +30,7 @@ export type SecretState =
   | MetadataGap['state']
   | 'changed'
   | 'changedThenDeleted'
+  | 'damaged'
   | 'forbidden';
 
 const WRITTEN: ReadonlySet<string> = new Set<SecretState>([
@@ -42,6 +44,7 @@ export const OVERWRITTEN: ReadonlySet<string> = new Set<SecretState>([
   'otherMetadata',
   'changed',
   'changedThenDeleted',
+  'damaged',
 ]);
 
 /** One secret in a {@link FolderPlan}. */
@@ -109,7 +112,7 @@ export async function planFolder(session: FolderSession, overwrite: boolean): Pr
   const secrets = folder.secrets.map((secret) =>
     planSecret(
       { secret, current: present.get(secret.name) ?? absent, gap: gaps.get(secret.name) },
-      access,
+      session,
       overwrite,
     ),
   );
@@ -121,7 +124,7 @@ export async function planFolder(session: FolderSession, overwrite: boolean): Pr
 
 function planSecret(
   found: Pick<PlannedSecret, 'secret' | 'current' | 'gap'>,
-  { may, mayOnMetadata }: FolderAccess,
+  { access: { may, mayOnMetadata }, folder: { engine } }: FolderSession,
   overwrite: boolean,
 ): PlannedSecret {
   const { secret, current, gap } = found;
@@ -136,7 +139,7 @@ function planSecret(
       state: gap.state,
       willWrite: isWanted(gap.state) && mayOnMetadata('update', name),
     };
-  const state = stateOf(secret, current);
+  const state = stateOf(engine, secret, current);
   if (!isWanted(state)) return { ...unwritten, state };
   if (!may(state === 'missing' ? 'create' : 'update', name)) return { ...unwritten, state: 'forbidden' };
   const mayCreate = (['read', 'create'] as const).every((capability) => mayOnMetadata(capability, name));
@@ -168,7 +171,8 @@ async function readMetadataGaps(
   present: ReadonlyMap<string, CurrentSecret>,
 ): Promise<Map<string, MetadataGap | undefined>> {
   const same = folder.secrets.filter(
-    ({ name, data }) => access.mayOnMetadata('read', name) && isSameJson(present.get(name)?.data, data),
+    ({ name, data }) =>
+      access.mayOnMetadata('read', name) && isSameValues(folder.engine, present.get(name)?.data, data),
   );
   const gaps = new Map<string, MetadataGap | undefined>();
   const read = async (secret: FolderSecret): Promise<void> => {
@@ -222,12 +226,18 @@ function olderWith(older: readonly OlderBackup[], isWanted: (name: string) => bo
     .filter(({ names }) => names.length > 0);
 }
 
-function stateOf({ data, version, time, expires }: FolderSecret, current: CurrentSecret): SecretState {
-  if (current.data !== undefined) return isSameJson(current.data, data) ? 'same' : 'changed';
-  if (current.isUnreadable === true) return 'changed';
+const IF_UNREADABLE = { damaged: 'damaged', 'error-key': 'changed' } as const;
+
+function stateOf(
+  engine: 1 | 2,
+  { data, version, time, expires }: FolderSecret,
+  current: CurrentSecret,
+): SecretState {
+  if (current.data !== undefined) return isSameValues(engine, current.data, data) ? 'same' : 'changed';
+  if (current.unreadable !== undefined) return IF_UNREADABLE[current.unreadable];
   if (!current.version) return 'missing';
-  if (current.version !== version || current.time !== time) return 'changedThenDeleted';
-  return expires !== undefined && current.deletionTime === expires && !current.isDestroyed
+  if (current.version !== version || !isSameTime(current.time, time)) return 'changedThenDeleted';
+  return expires !== undefined && isSameTime(current.deletionTime, expires) && !current.isDestroyed
     ? 'expired'
     : 'deleted';
 }
@@ -237,28 +247,19 @@ async function readPresent(
   session: FolderSession,
   names: ReadonlySet<string>,
 ): Promise<Map<string, CurrentSecret>> {
-  const { live, folder } = session;
+  const { live, access, folder } = session;
   const listed = await listFolders(session, names);
   const present = new Map<string, CurrentSecret>();
   const read = async (name: string): Promise<void> => {
     const above = foldersAbove(name).at(-1) ?? '';
     if (listed.get(above)?.has(name.slice(above.length)) === false) return;
-    present.set(
-      name,
-      await readValues(live, inFolder(folder, name)).catch((error: unknown) =>
-        unreadable(session, name, error),
-      ),
-    );
+    const current = await readValues(live, inFolder(folder, name)).catch((error: unknown) => {
+      throw withoutHiddenName(access, name, error);
+    });
+    present.set(name, current);
   };
   await forEachConcurrently(names, read, LIVE_CONCURRENCY);
   return present;
-}
-
-/** KV version 1 refuses to return a secret whose only key is `error`. Any other failure ends the plan. */
-function unreadable({ folder, access }: FolderSession, name: string, error: unknown): CurrentSecret {
-  if (folder.engine === 1 && error instanceof Failure && error.httpStatus === 400)
-    return { data: undefined, isUnreadable: true };
-  throw withoutHiddenName(access, name, error);
 }
 
 /** The failures of requests name their paths. */

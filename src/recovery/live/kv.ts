@@ -6,21 +6,21 @@ import { changedSettings, isSameJson } from '../kv-settings.ts';
 import { engineAt, engineById, requireSameNamespace } from './mounts.ts';
 import { valuesSchema, type RecoveredSecret, type RecoveredVersion } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
-import { hideSecretValue, isRefusedFor } from '../../openbao/refusal.ts';
+import { isRefusedFor } from '../../openbao/refusal.ts';
 import type { LiveServer } from './server.ts';
 import { ignoreForbidden } from './permissions.ts';
 
 /** What the live server has at the path of a secret. */
 export interface CurrentSecret {
-  /** The latest version, also of a deleted secret; 0 if there was none, and undefined in an engine of version 1. */
+  /** The latest version, also of a deleted secret; 0 if there was none, and undefined in an engine of version 1 or if it is unknown. */
   readonly version?: number;
   /** When that version was written. */
   readonly time?: string | undefined;
   /** When it was deleted, or expires. */
   readonly deletionTime?: string | undefined;
   readonly isDestroyed?: boolean | undefined;
-  /** Whether it exists, and OpenBao does not return it. */
-  readonly isUnreadable?: boolean;
+  /** Why OpenBao does not return it: its storage is damaged, or in KV version 1 its only key is `error`. */
+  readonly unreadable?: 'damaged' | 'error-key';
   readonly data: RecoveredVersion['data'] | undefined;
 }
 
@@ -53,17 +53,42 @@ export async function readCurrent(live: LiveServer, secret: RecoveredSecret): Pr
 }
 
 /** {@link readCurrent} for an engine that has been checked. */
-export async function readValues(
-  { node, token, signal }: LiveServer,
-  secret: KvPath,
-): Promise<CurrentSecret> {
+export async function readValues(live: LiveServer, secret: KvPath): Promise<CurrentSecret> {
+  const { node, token, signal } = live;
   const options = { token, signal, exact: true, readNotFound: true, maxBytes: MAX_BYTES };
-  const response = await node.request('GET', apiPath(secret, 'data'), options).catch(hideSecretValue);
+  let response: unknown;
+  try {
+    response = await node.request('GET', apiPath(secret, 'data'), options);
+  } catch (error) {
+    // The reason of this refusal is the secret's value.
+    if (secret.engine === 1 && statusOf(error) === 400) return { data: undefined, unreadable: 'error-key' };
+    if (statusOf(error) !== 500) throw error;
+    return { data: undefined, unreadable: 'damaged', ...(await readLatestNumber(live, secret)) };
+  }
   if (secret.engine === 1) return { data: plainSchema.safeParse(response).data?.data };
   const found = versionedSchema.safeParse(response).data?.data;
   if (found === undefined) return { version: 0, data: undefined };
   const { version, created_time: time, deletion_time: deletionTime, destroyed: isDestroyed } = found.metadata;
   return { version, time, deletionTime, isDestroyed, data: found.data ?? undefined };
+}
+
+function statusOf(error: unknown): number | undefined {
+  return error instanceof Failure && error.code === 'server-failed' ? error.httpStatus : undefined;
+}
+
+const currentSchema = z.object({ data: z.object({ current_version: z.int() }) });
+
+/** The number for check-and-set, if the token may read the metadata, and that is intact. */
+async function readLatestNumber(
+  { node, token, signal }: LiveServer,
+  secret: KvPath,
+): Promise<Pick<CurrentSecret, 'version'>> {
+  if (secret.engine === 1) return {};
+  const response = await node
+    .request('GET', apiPath(secret, 'metadata'), { token, signal })
+    .catch((error: unknown) => (statusOf(error) === 500 ? undefined : ignoreForbidden(error)));
+  const version = currentSchema.safeParse(response).data?.data.current_version;
+  return version === undefined ? {} : { version };
 }
 
 async function requireEngine(live: LiveServer, secret: RecoveredSecret): Promise<void> {
@@ -164,7 +189,8 @@ export async function requireUnchanged(
   shown: CurrentSecret,
 ): Promise<void> {
   const now = await readValues(live, secret);
-  if (now.time !== shown.time || !isSameJson(now.data, shown.data)) throw changed(secret);
+  if (now.time !== shown.time || now.unreadable !== shown.unreadable || !isSameJson(now.data, shown.data))
+    throw changed(secret);
 }
 
 /**
@@ -182,6 +208,15 @@ export async function writeValues(
   if (secret.engine === 1) {
     await node.request('POST', path, { token, body: data, signal });
     return undefined;
+  }
+  if (shown.version === undefined) {
+    throw new Failure(
+      'server-failed',
+      `${secret.path}: the running OpenBao returns neither it nor its metadata`,
+      {
+        hint: 'To overwrite it, your token needs read on its metadata. If that is damaged too, remove it with bao kv metadata delete.',
+      },
+    );
   }
   const body = { options: { cas: shown.version }, data };
   try {

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { RecoveredSecret } from '../../api/recovered.ts';
 import { apiPath, type KvPath } from '../kv-path.ts';
-import { changedSettings, hasSettings, isSameJson } from '../kv-settings.ts';
+import { changedSettings, hasSettings, isSameJson, isSameTime } from '../kv-settings.ts';
 import { changed } from './kv.ts';
 import { ignoreForbidden } from './permissions.ts';
 import type { LiveServer } from './server.ts';
@@ -36,7 +36,7 @@ export async function readMetadataGap(
   const settings = changedSettings(stored);
   if (Object.entries(secret.metadata).every(([name, value]) => isSameJson(settings[name], value)))
     return undefined;
-  const isNew = secret.created !== undefined && secret.created !== stored.created_time;
+  const isNew = secret.created !== undefined && !isSameTime(secret.created, stored.created_time);
   const state = isNew && !hasSettings(settings) ? 'withoutMetadata' : 'otherMetadata';
   return { state, settings, version: stored.current_metadata_version };
 }

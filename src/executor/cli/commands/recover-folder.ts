@@ -11,8 +11,8 @@ import {
   saveFolder,
   type FolderFlags,
   type FolderOutcome,
+  type FolderRecovery,
 } from '../../../recovery/recover-folder.ts';
-import type { SearchIn } from '../../../recovery/replaced.ts';
 import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
 import { stepAfterRecovery } from '../after-recovery.ts';
@@ -29,13 +29,13 @@ export async function runRecoverFolder(
   input: CommandInput,
   flags: FolderFlags,
   find: () => Promise<RecoveredFolder>,
-  searchIn: SearchIn,
+  { searchIn, commandFor }: Pick<FolderRecovery, 'searchIn' | 'commandFor'>,
 ): Promise<CommandResult> {
   const { settings, env, log, signal } = input;
   if (flags.file !== undefined) {
     const folder = await find();
     log(`\n${describeFolder(folder, EVERYTHING.maySee)}`);
-    return resultOf(saveFolder(folder, flags.file, EVERYTHING, log));
+    return resultOf(saveFolder(folder, flags.file, { ...EVERYTHING, commandFor }, log));
   }
   // The namespace applies to the path, so it must not be reported as ignored.
   const serverEnv = { ...env, BAO_NAMESPACE: undefined, VAULT_NAMESPACE: undefined };
@@ -48,7 +48,7 @@ export async function runRecoverFolder(
     try {
       const live = { node, token: session.token, namespace: namespaceIn(env), signal };
       const permissions = await readPermissions(live);
-      const outcome = await recoverFolder({ live, permissions, searchIn }, folder, flags, {
+      const outcome = await recoverFolder({ live, permissions, searchIn, commandFor }, folder, flags, {
         process,
         log,
         signal,

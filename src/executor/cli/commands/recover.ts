@@ -1,3 +1,4 @@
+import { doubtAboutSecret, flagsFor, withholdDoubtful, type CommandFor } from '../../../recovery/doubts.ts';
 import { describeWriteBack } from '../../../recovery/kv-commands.ts';
 import { namespaceIn, secretPath } from '../../../recovery/kv-path.ts';
 import { chooseVersion, describeSecret, warningsAbout } from '../../../recovery/versions.ts';
@@ -9,11 +10,13 @@ import type { BackupOpener, WithBackup } from '../../operations/open-backup.ts';
 import { searchFolder, searchSecret } from '../../operations/recover/recover.ts';
 import { backupsToSearch, findPreRestore } from '../../operations/recover/backups.ts';
 import { rollbackOf } from '../../operations/recover/discarded.ts';
+import type { Catalogue } from '../../repository/catalogue.ts';
 import type { SearchInput } from '../../operations/recover/search.ts';
 import { LATEST } from '../../repository/select.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { candidatesOf, openSource } from '../backup-source.ts';
+import { repeatWith } from '../choice.ts';
 import {
   LOCATION_SETTINGS,
   OPEN_SETTINGS,
@@ -112,7 +115,7 @@ export const recoverCommand: Command = {
     const opener = backupOpener(input);
     const search = (path: string): Promise<Found> => searchSource(input, opener, path);
     if (flags.recursive !== true || input.options.for !== undefined)
-      return withNotesOf(opener, await runRecover(input, search));
+      return withNotesOf(opener, await runRecover(input, search, repeated(input)));
     const path = secretPath(namespaceIn(input.env), input.argument);
     // Only this needs the client of the live server.
     const { runRecoverFolder } = await import('./recover-folder.ts');
@@ -121,16 +124,25 @@ export const recoverCommand: Command = {
       if ('folder' in result) return result.folder;
       throw failureOf(result);
     };
-    const result = await runRecoverFolder(input, flags, find, (backup) =>
+    const searchIn = (backup: string): Promise<Found> =>
       searchSource(
         { ...input, options: { ...input.options, backup, before: undefined, fallback: undefined } },
         opener,
         path,
-      ),
-    );
+      );
+    const result = await runRecoverFolder(input, flags, find, { searchIn, commandFor: repeated(input) });
     return withNotesOf(opener, result);
   },
 };
+
+/** The user's command with a choice. */
+function repeated(input: CommandInput): CommandFor {
+  return (choice) => {
+    const argument = choice.path?.slice(namespaceIn(input.env).length) ?? input.argument;
+    const options = { ...input.options, secretVersion: choice.version?.toString() };
+    return repeatWith(choice.backup, recoverCommand, { ...input, argument, options }) ?? flagsFor(choice);
+  };
+}
 
 function failureOf(result: Found): Failure {
   if (!('miss' in result)) return new Failure('internal', 'the search has found another kind of entry');
@@ -139,19 +151,20 @@ function failureOf(result: Found): Failure {
 }
 
 /**
- * Reads the command line of `recover`, and presents what `search` finds.
+ * Reads the command line of `recover`, and presents what `search` finds. A doubt about the value is the failure of the result.
  * @throws {Failure} `config`, or why the secret was not found
  */
 export async function runRecover(
   { argument, options, env }: Pick<CommandInput, 'argument' | 'options' | 'env'>,
   search: (path: string) => Promise<Found>,
+  commandFor = flagsFor,
 ): Promise<CommandResult> {
   if (typeof options.for === 'string') {
     requireJwe(options.envelope);
     const { encryptorFor } = await import('../../../recovery/envelope.ts');
     const encrypt = await encryptorFor(options.for);
     // The plugin has applied its user's namespace. A miss is encrypted too: the plugin decides who may see it.
-    const envelope = await encrypt(await search(secretPath('', argument)));
+    const envelope = await encrypt(withholdDoubtful(await search(secretPath('', argument)), options));
     return { data: { envelope }, text: 'Add --output=json to get the secret.' };
   }
   const result = await search(secretPath(namespaceIn(env), argument));
@@ -162,6 +175,8 @@ export async function runRecover(
   const notes = warningsAbout(secret);
   const data = { recovered: { key: secret.backup }, ...(notes.length > 0 && { notes }) };
   const shown = describeSecret(secret);
+  const failure = doubtAboutSecret(secret, options, commandFor);
+  if (failure !== undefined) return { data, text: shown, failure };
   if (typeof file !== 'string') return { data, text: `${shown}\n\nTo get the values, add --file=NEW-FILE.` };
   writePrivateFile(file, version.data);
   return { data, text: `${shown}\n\n${file}: written.\n${describeWriteBack(secret, file)}` };
@@ -191,9 +206,10 @@ async function searchSource(input: CommandInput, opener: BackupOpener, path: str
   const findReplaced: SearchInput['findReplaced'] = async (mayHave) =>
     repository && (await findPreRestore(repository, selector, signal, mayHave));
   const isNamed = selector.wanted !== LATEST;
+  let history: Catalogue | undefined;
   const findRolledBack: SearchInput['findRolledBack'] = async ({ key }) => {
     try {
-      return repository && rollbackOf(await repository.list(signal), key);
+      return repository && rollbackOf((history ??= await repository.list(signal)), key);
     } catch (error) {
       // A named backup needs no permission to list the bucket.
       if (isNamed && !signal.aborted) return undefined;

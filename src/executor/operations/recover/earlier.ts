@@ -1,97 +1,98 @@
-/** What older backups have of one secret: a version that the server has dropped, or the secret that had its path before. */
-import type { RecoveredSecret } from '../../../api/recovered.ts';
-import { isSameJson } from '../../../recovery/kv-settings.ts';
-import type { BackupFacts } from '../../../archive/facts.ts';
-import { findSecret, type SecretInBackup } from '../../inspect/find-secret.ts';
-import { isDamage } from '../../repository/object-faults.ts';
-import { listsEngine } from './history.ts';
-import { unlessInterrupted } from './older.ts';
-import type { BackupSearch, SearchInput } from './search.ts';
-import { warning } from '../../../base/words.ts';
-import { nameOf } from '../../../archive/backup-names.ts';
+/** What other backups have of one secret: a version that the newest one lacks, or the secret that had its path before. */
+import type { RecoveredSecret, RecoveredVersion } from '../../../api/recovered.ts';
+import { isSameTime, isSameValues } from '../../../recovery/kv-settings.ts';
+import type { SecretInBackup } from '../../inspect/find-secret.ts';
+import type { Absence } from '../../inspect/locate.ts';
+import { lacksEngine, showsLoss } from './manifests.ts';
+import { unlessInterrupted, type BackupSearch, type Hit } from './search.ts';
 
 type Secret = SecretInBackup['secret'];
+type Search = BackupSearch<SecretInBackup>;
+type SecretHit = Hit<SecretInBackup>;
 
-/** A secret, and the backup that has it. */
-export interface SecretHit {
-  readonly found: SecretInBackup;
-  readonly manifest: BackupFacts;
-  readonly clusterId: string;
+/** The version with a number, if a backup has its values. */
+export function versionIn({ found }: SecretHit, wanted: number): RecoveredVersion | undefined {
+  return found.secret.versions.find(({ version }) => version === wanted);
 }
 
-const hasVersion = ({ versions }: Secret, wanted: number): boolean =>
-  versions.some(({ version }) => version === wanted);
-const latestOf = ({ destroyedVersion, versions }: Secret): number =>
-  destroyedVersion ?? versions[0]?.version ?? 0;
-const isSameSecret = (one: Secret, other: Secret): boolean =>
-  one.mountId === other.mountId && one.created === other.created;
+/** An earlier secret at the same path has numbers of its own. */
+function isSameSecret(one: Secret, other: Secret): boolean {
+  return one.mountId === other.mountId && isSameTime(one.created, other.created);
+}
 
 /**
- * A backup in which the secret of `hit` has a version. Its numbers only rise, so each sandbox halves the backups that are left. An
- * earlier secret at the same path has numbers of its own, and does not count.
- * @returns `hit` if there is no other
+ * Reads the backups that follow `newest` until one has a version that it lacks. Another write with the same number does not count, as far as
+ * `newest` knows the time of the right one.
+ * @returns that backup, or else the one with the latest version that is left
  */
-export async function findVersion(
-  search: BackupSearch<SecretInBackup>,
-  { withBackup, log }: SearchInput,
-  hit: SecretHit,
-  wanted: number,
-): Promise<SecretHit> {
-  const { secret } = hit.found;
-  if (hasVersion(secret, wanted) || !(wanted < latestOf(secret))) return hit;
-  const created = Date.parse(secret.created ?? '');
-  let rest = (await search.olderThan(hit.manifest)).filter(({ finished }) => !(finished.getTime() < created));
-  while (rest.length > 0) {
-    const at = Math.floor((rest.length - 1) / 2);
-    const manifest = rest[at] as BackupFacts;
-    log(`looking for version ${wanted} in ${nameOf(manifest.key)}`);
-    const opened = await withBackup(manifest, { kind: 'secret', path: secret.path }, async (backup) => ({
-      found: await findSecret(backup, secret.path),
-      clusterId: backup.clusterId,
-    })).catch((error: unknown) => {
-      if (!isDamage(error)) throw error;
-      log(warning(`${manifest.key} is damaged, and is skipped`));
-    });
-    if (opened === undefined || !('secret' in opened.found) || !isSameSecret(opened.found.secret, secret))
-      rest = rest.toSpliced(at, 1);
-    else if (hasVersion(opened.found.secret, wanted)) return { ...opened, found: opened.found, manifest };
-    else rest = latestOf(opened.found.secret) > wanted ? rest.slice(at + 1) : rest.slice(0, at);
+export async function findVersion(search: Search, newest: SecretHit, wanted: number): Promise<SecretHit> {
+  const time = newest.found.written.get(wanted);
+  let best = newest;
+  for await (const hit of backupsOfSecret(search, newest, wanted)) {
+    const version = versionIn(hit, wanted);
+    if (version !== undefined && isSameTime(time ?? version.time, version.time)) return hit;
+    if (version === undefined && !hit.backup.rollback && latestLeft(hit) > latestLeft(best)) best = hit;
   }
-  return hit;
+  return best;
+}
+
+const latestLeft = ({ found }: SecretHit): number => found.secret.versions[0]?.version ?? 0;
+
+/** Among the backups that no restore has discarded, a secret's numbers only rise. So one from before the write rules out the older ones. */
+async function* backupsOfSecret(
+  search: Search,
+  newest: SecretHit,
+  wanted: number,
+): AsyncGenerator<SecretHit> {
+  const { secret } = newest.found;
+  let isPast = newest.found.latest < wanted;
+  for (const backup of search.after(newest.backup)) {
+    if (isPast && !backup.rollback) continue;
+    if (lacksEngine(backup.manifest, secret.mountId, newest.backup.manifest)) continue;
+    const hit = await search.read(backup, `looking for version ${wanted} in`);
+    if (hit === undefined) continue;
+    const { found } = hit;
+    isPast ||= predates(found, secret, wanted);
+    if ('secret' in found && isSameSecret(found.secret, secret)) yield { ...hit, found };
+  }
+}
+
+function predates(found: SecretInBackup | Absence, secret: Secret, wanted: number): boolean {
+  if (!('secret' in found)) return 'miss' in found && found.miss.location?.mountId === secret.mountId;
+  if (!isSameSecret(found.secret, secret)) return found.secret.mountId === secret.mountId;
+  return found.latest < wanted && found.secret.versions.length > 0;
 }
 
 /**
- * Looks for a secret that had the path before this one, or before its engine, was created. It opens the last backup from before that,
- * and the last one after which secrets were lost.
+ * Whether older backups have, or may have, a secret that had the path before this one or its engine was created. That is worth a second
+ * read only if the manifests show that something was removed at the same time.
  */
 export async function findEarlier(
-  search: BackupSearch<SecretInBackup>,
-  { withBackup, log }: SearchInput,
-  { found: { secret }, manifest }: SecretHit,
+  search: Search,
+  { found: { secret }, backup }: SecretHit,
 ): Promise<RecoveredSecret['earlier']> {
   const created = Date.parse(secret.created ?? '');
-  const lacksEngine = (backup: BackupFacts): boolean =>
-    listsEngine(manifest, secret.mountId) && !listsEngine(backup, secret.mountId);
-  search.history.learn(manifest, secret.mountId);
-  const before = (await search.olderThan(manifest)).filter(
-    (each) => (each.started.getTime() < created || lacksEngine(each)) && search.history.mayHaveEngine(each),
+  const older = search.after(backup);
+  const at = older.findIndex(
+    ({ manifest }) =>
+      manifest.started.getTime() < created || lacksEngine(manifest, secret.mountId, backup.manifest),
   );
-  const [lastLoss] = search.history.beforeLosses(before, { created: [], deleted: [], destroyed: [] });
-  let unread = before.length;
-  for (const backup of new Set([before[0], lastLoss].filter((each) => each !== undefined))) {
-    log(`checking whether the older backup ${nameOf(backup.key)} has an earlier secret at this path`);
-    const found = await withBackup(backup, { kind: 'secret', path: secret.path }, (opened) =>
-      findSecret(opened, secret.path),
-    ).catch(unlessInterrupted);
-    if (found !== undefined) unread -= 1;
-    if (found !== undefined && 'secret' in found && hasOtherValues(found.secret, secret))
-      return { backup: backup.key };
-  }
-  return unread > 0 && secret.created !== undefined ? {} : undefined;
+  const [before, after = backup] = [older[at], older[at - 1]];
+  if (before === undefined) return undefined;
+  const unread = secret.created === undefined ? undefined : {};
+  if (!showsLoss(before.manifest, after.manifest, secret.mountId, 1)) return unread;
+  const hit = await search
+    .read(before, 'looking for an earlier secret at this path in')
+    .catch(unlessInterrupted);
+  if (hit === undefined) return unread;
+  if ('secret' in hit.found)
+    return hasOtherValues(hit.found.secret, secret) ? { backup: before.manifest.key } : undefined;
+  return before === older.at(-1) ? undefined : unread;
 }
 
 /** A secret that was recovered, or whose engine was upgraded, is created again too, and has lost nothing. */
 function hasOtherValues(earlier: Secret, secret: Secret): boolean {
   const [last] = earlier.versions;
-  return !isSameSecret(earlier, secret) && !secret.versions.some(({ data }) => isSameJson(data, last?.data));
+  if (last === undefined || isSameSecret(earlier, secret)) return false;
+  return !secret.versions.some(({ data }) => isSameValues(secret.engine, data, last.data));
 }

@@ -1,135 +1,133 @@
+/** What other backups have of a folder, beyond the one that is recovered. */
 import type { FolderSecret, OlderBackup, RecoveredFolder } from '../../../api/recovered-folder.ts';
-import type { Miss } from '../../../api/recovered.ts';
-import { asFailure } from '../../../base/failure.ts';
-import { isSameJson } from '../../../recovery/kv-settings.ts';
-import type { BackupFacts } from '../../../archive/facts.ts';
-import {
-  readFolder,
-  type FolderChanges,
-  type FolderInBackup,
-  type FolderPast,
-} from '../../inspect/read-folder.ts';
-import { listsEngine } from './history.ts';
-import type { SearchInput } from './search.ts';
-import { nameOf } from '../../../archive/backup-names.ts';
-
-/** Older backups that are opened to see whether they have more of a folder. */
-const OLDER_TRIES = 3;
+import { isSameTime, isSameValues } from '../../../recovery/kv-settings.ts';
+import type { Absence, Deletions } from '../../inspect/locate.ts';
+import type { FolderInBackup } from '../../inspect/read-folder.ts';
+import { chooseToCheck, findBeforeLoss, listsEngine } from './manifests.ts';
+import { unlessInterrupted, type Backup, type BackupSearch, type Hit } from './search.ts';
 
 type Folder = FolderInBackup['folder'];
+type Search = BackupSearch<FolderInBackup>;
 
-/** What older backups have of a folder. */
-export interface More extends Pick<RecoveredFolder, 'older' | 'recreated' | 'unchecked'> {
-  /** The latest version of each secret in `older`. */
-  readonly further: readonly FolderSecret[];
-  readonly pasts: ReadonlyMap<BackupFacts, FolderPast>;
-}
+/** See {@link findMore}. */
+export type More = Pick<
+  RecoveredFolder,
+  'older' | 'recreated' | 'unchecked' | 'unread' | 'outdated' | 'deletedLater' | 'shortLived'
+>;
 
-/**
- * Opens the backups from before losses. Each can show earlier losses: secrets that were deleted first, and removed later.
- * @param beforeLosses the backups to open for these changes, the most likely first
- */
-export async function findMore(
-  { withBackup, findRolledBack, log }: SearchInput,
-  path: string,
-  { folder, changes }: FolderInBackup,
-  beforeLosses: (changes: FolderChanges) => BackupFacts[],
-): Promise<More> {
-  const { secrets, unreadable, mountId } = folder;
-  const opened = new Set<BackupFacts>();
-  const pasts = new Map<BackupFacts, FolderPast>();
-  const folders = new Map<BackupFacts, Folder>();
-  const failed: BackupFacts[] = [];
-  const suspects = (): BackupFacts[] =>
-    beforeLosses([...pasts.values()].reduce(mergeChanges, changes)).filter((each) => !opened.has(each));
-  for (let [next] = suspects(); next !== undefined && opened.size < OLDER_TRIES; [next] = suspects()) {
-    opened.add(next);
-    log(`checking whether the older backup ${nameOf(next.key)} has more`);
-    const found = await withBackup(next, { kind: 'folder', path }, (backup) =>
-      readFolder(backup, path),
-    ).catch(unlessInterrupted);
-    if (found === undefined || 'closed' in found) {
-      failed.unshift(next);
-      continue;
-    }
-    if (hadOtherPath(next, engineIn(found), mountId)) failed.unshift(next);
-    if ('changes' in found) pasts.set(next, found);
-    if ('folder' in found) folders.set(next, found.folder);
+/** Reads the backups that follow `hit`, and finds the secrets and the values that it lacks. */
+export async function findMore(search: Search, hit: Hit<FolderInBackup>): Promise<More> {
+  const { folder } = hit.found;
+  const rest = search.after(hit.backup);
+  const others = new OtherSecrets(folder);
+  const deletions = new Map([...search.misses].map(([backup, miss]) => [backup, miss.deletions]));
+  deletions.set(hit.backup, hit.found.deletions);
+  const unread = new Set(rest);
+  for (const backup of chooseToCheck(search.backups, rest, folder.mountId)) {
+    const { found } = (await search.read(backup, 'looking for more in').catch(unlessInterrupted)) ?? {};
+    if (found === undefined || 'closed' in found) continue;
+    if (!hasOtherPath(backup, found, folder.mountId)) unread.delete(backup);
+    deletions.set(backup, found.deletions);
+    if ('folder' in found) others.add(backup, found.folder);
   }
-  const known = new Set([...secrets.map(({ name }) => name), ...unreadable]);
-  const unchecked = [...failed, ...suspects()].map(({ key }) => key);
-  const isMore = ({ name }: FolderSecret): boolean => !known.has(name);
+  const beforeLoss = findBeforeLoss(search.backups, folder.mountId);
+  const keysOf = (isBeforeLoss: boolean): string[] =>
+    [...unread].filter((each) => beforeLoss.has(each) === isBeforeLoss).map(({ manifest }) => manifest.key);
   return {
-    older: await backupsWith(isMore, folders, findRolledBack),
-    recreated: await backupsWith(wasReplacedIn(folder), folders),
-    further: latestOf([...folders.values()].flatMap((each) => each.secrets.filter(isMore))),
-    pasts,
-    unchecked,
+    older: others.older,
+    recreated: others.recreated,
+    unchecked: keysOf(true),
+    unread: keysOf(false),
+    ...findDeleted(search, hit, [...folder.secrets, ...others.further], deletions),
   };
 }
 
-/** The ID of the KV engine that serves the path in a backup. */
-function engineIn(found: FolderInBackup | { readonly miss: Partial<Miss> }): string | undefined {
-  return 'folder' in found ? found.folder.mountId : found.miss.location?.mountId;
-}
-
-/** For `catch`: an older backup that cannot be opened must not keep the newer one from being used. */
-export function unlessInterrupted(error: unknown): undefined {
-  const failure = asFailure(error);
-  if (failure.code === 'interrupted') throw failure;
-  return undefined;
-}
-
-/** Adds the changes that only an older backup records. */
-function mergeChanges(known: FolderChanges, { changes }: FolderPast): FolderChanges {
-  const merged = (kind: keyof FolderChanges): number[] => {
-    const seen = new Set(known[kind]);
-    return [...known[kind], ...changes[kind].filter((time) => !seen.has(time))];
-  };
-  return { created: merged('created'), deleted: merged('deleted'), destroyed: merged('destroyed') };
-}
-
-/** Whether a secret of an older backup has given way to one with its name and other values, which was created later or in another engine. */
-function wasReplacedIn({ secrets, mountId }: Folder): (secret: FolderSecret, of: Folder) => boolean {
-  const byName = new Map(secrets.map((each) => [each.name, each]));
-  return ({ name, created, data }, of) => {
-    const now = byName.get(name);
-    if (now === undefined || isSameJson(now.data, data)) return false;
-    return of.mountId !== mountId || (created !== undefined && created !== now.created);
-  };
-}
-
-/** The older backups that have some of the wanted secrets. */
-async function backupsWith(
-  isWanted: (secret: FolderSecret, of: Folder) => boolean,
-  folders: ReadonlyMap<BackupFacts, Folder>,
-  findRolledBack?: SearchInput['findRolledBack'],
-): Promise<OlderBackup[]> {
-  const older: OlderBackup[] = [];
-  for (const [backup, folder] of folders) {
-    const names = folder.secrets.filter((each) => isWanted(each, folder)).map(({ name }) => name);
-    if (names.length === 0) continue;
-    const rollback = await findRolledBack?.(backup);
-    const made = backup.started.toISOString();
-    older.push({ backup: backup.key, made, names, ...(rollback && { rolledBackTo: rollback.key }) });
-  }
-  return older;
-}
-
-/** The one of each name that was written last. */
-function latestOf(secrets: readonly FolderSecret[]): FolderSecret[] {
-  const byAge = secrets.toSorted((one, other) => (one.time ?? '').localeCompare(other.time ?? ''));
-  return [...new Map(byAge.map((each) => [each.name, each])).values()];
-}
-
-/**
- * Whether an engine has another path in a backup.
- * @param atPath the engine that serves the path in that backup
- */
-export function hadOtherPath(
-  manifest: BackupFacts,
-  atPath: string | undefined,
+/** Whether a backup has an engine, but not at the path that was read. */
+export function hasOtherPath(
+  { manifest }: Backup,
+  found: FolderInBackup | Extract<Absence, { miss: unknown }>,
   mountId: string | undefined,
 ): boolean {
+  const atPath = 'folder' in found ? found.folder.mountId : found.miss.location?.mountId;
   return atPath !== mountId && listsEngine(manifest, mountId);
+}
+
+/** Collects the secrets that a folder lacks, or that have given way to others. The first backup that has one counts. It keeps no values. */
+class OtherSecrets {
+  readonly older: OlderBackup[] = [];
+  readonly recreated: OlderBackup[] = [];
+  /** The secrets in `older`. */
+  readonly further: Pick<FolderSecret, 'name' | 'time'>[] = [];
+  readonly #mountId: string | undefined;
+  readonly #own: ReadonlyMap<string, FolderSecret>;
+  readonly #seen = new Set<string>();
+
+  constructor({ mountId, secrets }: Folder) {
+    this.#mountId = mountId;
+    this.#own = new Map(secrets.map((each) => [each.name, each]));
+  }
+
+  add({ manifest, rollback }: Backup, { engine, mountId, secrets }: Folder): void {
+    // KV version 1 has no times of creation, and may have been upgraded since.
+    const others = secrets.filter(({ name, created }) => {
+      const own = this.#own.get(name);
+      const isSame =
+        own !== undefined && mountId === this.#mountId && isSameTime(created ?? own.created, own.created);
+      return !isSame && !this.#seen.has(name);
+    });
+    const [more, replaced]: [string[], string[]] = [[], []];
+    for (const { name, time, data } of others) {
+      const own = this.#own.get(name);
+      this.#seen.add(name);
+      if (own === undefined) {
+        more.push(name);
+        this.further.push({ name, time });
+      } else if (!isSameValues(engine, own.data, data)) replaced.push(name);
+    }
+    const origin = { backup: manifest.key, made: manifest.started.toISOString() };
+    if (more.length > 0)
+      this.older.push({ ...origin, names: more, ...(rollback && { rolledBackTo: rollback.key }) });
+    if (replaced.length > 0 && !rollback) this.recreated.push({ ...origin, names: replaced });
+  }
+}
+
+/** The values that backups have only as deleted. */
+function findDeleted(
+  search: Search,
+  { backup: chosen, found }: Hit<FolderInBackup>,
+  secrets: readonly Pick<FolderSecret, 'name' | 'time'>[],
+  deletions: ReadonlyMap<Backup, Deletions | undefined>,
+): Pick<More, 'outdated' | 'deletedLater' | 'shortLived'> {
+  const all = search.backups
+    .filter(({ rollback }) => rollback === undefined || chosen.rollback !== undefined)
+    .flatMap((backup) =>
+      [...(deletions.get(backup) ?? [])].map(([name, times]) => ({ backup, name, ...times })),
+    );
+  const byName = Map.groupBy(all, ({ name }) => name);
+  const newer = new Set(search.newerThan(chosen));
+  const live = new Set(found.folder.secrets.map(({ name }) => name));
+  const listed = new Set([...live, ...found.folder.deleted]);
+  const namesOf = (some: typeof all): string[] => [...new Set(some.map(({ name }) => name))];
+  // Those that were deleted before the oldest backup do not count.
+  const isShortLived = ({ written, deleted }: (typeof all)[number]): boolean => {
+    const previous = search.backups.find(({ manifest }) => manifest.finished.getTime() < deleted);
+    return previous !== undefined && written > previous.manifest.started.getTime();
+  };
+  return {
+    outdated: secrets.flatMap(({ name, time = '' }) => {
+      const later = byName.get(name)?.find(({ written }) => written > Date.parse(time));
+      return later === undefined ? [] : [{ name, backup: later.backup.manifest.key }];
+    }),
+    deletedLater: namesOf(
+      all.filter(
+        ({ backup, name, written }) =>
+          newer.has(backup) && !live.has(name) && written > (found.deletions.get(name)?.written ?? 0),
+      ),
+    ),
+    shortLived: namesOf(
+      all
+        .filter(({ backup, name }) => backup === chosen || !(newer.has(backup) || listed.has(name)))
+        .filter(isShortLived),
+    ),
+  };
 }

@@ -2,137 +2,60 @@ import { expect, test } from '@jest/globals';
 import { Failure } from '../../../base/failure.ts';
 import { Random } from '../../../base/testing/oracle.ts';
 import { requireFolderFlags } from '../../../recovery/recover-folder.ts';
+import { describeEnd } from '../../../recovery/describe-folder.ts';
+import { doubtAboutFolder, flagsFor, withholdDoubtful } from '../../../recovery/doubts.ts';
 import { discardedNotice, outdatedFailure } from '../../../recovery/not-back.ts';
-import { warningsAbout } from '../../../recovery/versions.ts';
-import type { OpenedBackup } from '../../../archive/opened-backup.ts';
-import { sandboxBackup } from '../../inspect/sandbox-backup.ts';
+import { warningsAbout, warningsAboutBackup } from '../../../recovery/versions.ts';
 import { readFolder } from '../../inspect/read-folder.ts';
 import { LATEST } from '../../repository/select.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
+import { FULL, historyOf, HOUR, sandboxOf, times } from '../../testing/kv-history.ts';
 import { findPreRestore } from './backups.ts';
-import { PathHistory } from './history.ts';
 import type { SearchInput } from './search.ts';
 import { searchFolder, searchSecret } from './recover.ts';
 
-const HOUR = 3_600_000;
-
-/** The KV engine `secret/` in one backup. Without an ID, it is disabled. */
-interface Engine {
-  readonly id?: string;
-  readonly names?: readonly string[];
-  /** Those of `names` whose latest version was deleted just before the backup that first lists them here. */
-  readonly deleted?: readonly string[];
-  readonly destroyed?: readonly string[];
-  /** Those of `names` that were written again later. */
-  readonly rewritten?: readonly string[];
-  /** Those of `deleted` that were written just before their deletion. */
-  readonly recent?: readonly string[];
-  /** When some of `names` were created. */
-  readonly created?: Readonly<Record<string, Date>>;
-  /** Whether it is mounted at another path. */
-  readonly isElsewhere?: boolean;
-  /** ID of another engine that has taken its path, with the same names. */
-  readonly replacedBy?: string;
-  readonly failure?: Failure;
-}
-
-function sandboxOf(
-  {
-    id,
-    names = [],
-    deleted = [],
-    destroyed = [],
-    rewritten = [],
-    recent = [],
-    created,
-    isElsewhere,
-    replacedBy,
-  }: Engine,
-  time: Date,
-  deletedAt = time,
-): OpenedBackup {
-  const own =
-    id === undefined || isElsewhere
-      ? {}
-      : { 'secret/': { type: 'kv', uuid: `${replacedBy ?? id}-0`, options: { version: '2' } } };
-  const versionOf = (name: string): object => ({
-    created_time: rewritten.includes(name) ? '2020-01-02T00:00:00Z' : '2020-01-01T00:00:00Z',
-    ...(recent.includes(name) && { created_time: new Date(deletedAt.getTime() - 1).toISOString() }),
-    destroyed: destroyed.includes(name),
-    deletion_time: deleted.includes(name) ? deletedAt.toISOString() : '',
-  });
-  const respond = (method: string, path: string): unknown => {
-    const [, section, name = ''] = /^secret\/(data|metadata)\/(.*)$/.exec(path) ?? [];
-    if (path === 'sys/mounts') return { ...own, 'apps/pki/': { type: 'pki', uuid: 'pki-0' } };
-    const below = names
-      .filter((each) => each.startsWith(name))
-      .map((each) => each.slice(name.length).replace(/\/.*/, '/'));
-    if (method === 'LIST') return { keys: section === undefined ? [] : [...new Set(below)] };
-    if (!names.includes(name)) return undefined;
-    return section === 'data'
-      ? { data: { v: name } }
-      : {
-          current_version: 1,
-          created_time: created?.[name]?.toISOString(),
-          versions: { 1: versionOf(name) },
-        };
-  };
-  const request = (method: string, path: string) => {
-    const data = respond(method, path);
-    return Promise.resolve(data === undefined ? undefined : { data });
-  };
-  return sandboxBackup(
-    { node: { request }, token: '', signal: new AbortController().signal },
-    { clusterId: 'cluster', time },
-  );
-}
-
-/** Hourly backups, the newest first. Another engine changes in each of them. */
-function historyOf(engines: readonly Engine[]): SearchInput & { keys: string[]; opened: number[] } {
-  const manifests = engines.map(({ id, names = [] }, at) => {
-    const own =
-      id === undefined
-        ? ''
-        : ` ${id}:${3 + 2 * names.length}${names.length > 0 ? `:${names.length}:${names.length}` : ''}`;
-    return { ...backup(at * HOUR), contents: { entries: 0, mounts: 2, engines: `pki:${at + 1}${own}` } };
-  });
-  const keys = manifests.map(({ key }) => key);
-  const opened: number[] = [];
-  const deletedAt = ago((engines.findLastIndex(({ deleted }) => deleted !== undefined) + 0.5) * HOUR);
-  const withBackup: SearchInput['withBackup'] = ({ key, finished }, _scope, read) => {
-    const engine = engines[keys.indexOf(key)] ?? {};
-    opened.push(keys.indexOf(key));
-    return engine.failure ? Promise.reject(engine.failure) : read(sandboxOf(engine, finished, deletedAt));
-  };
-  return {
-    keys,
-    opened,
-    withBackup,
-    backups: manifests.map((manifest) => ({ manifest, skipped: [] })),
-    log: () => undefined,
-  };
-}
-
-const times = (count: number, engine: Engine): Engine[] => Array.from({ length: count }, () => engine);
-const FULL = { id: 'old', names: ['app/a', 'app/b', 'app/c', 'other'] };
-
 test.each([
-  ['the folder was removed', { id: 'old', names: ['other'] }, 3],
-  ['the engine was disabled', {}, 3],
-  ['the engine was enabled again empty', { id: 'new' }, 3],
-  ['its secrets were deleted, which no count shows', { ...FULL, deleted: ['app/a', 'app/b', 'app/c'] }, 10],
-])('RECOVER-5: the last backup with a folder is found 200 backups after %s', async (_what, after, most) => {
+  ['the folder was removed', { id: 'old', names: ['other'] }],
+  ['the engine was disabled', {}],
+  ['the engine was enabled again empty', { id: 'new' }],
+  ['its secrets were deleted, which no count shows', { ...FULL, deleted: ['app/a', 'app/b', 'app/c'] }],
+])('RECOVER-5: the last backup with a folder is found 200 backups after %s', async (_what, after) => {
   const history = historyOf([...times(200, after), ...times(50, FULL)]);
   expect(await searchFolder(history, 'secret/app')).toMatchObject({
     folder: { backup: history.keys[200], secrets: { length: 3 }, older: [], unchecked: [] },
   });
-  expect(history.opened.length).toBeLessThanOrEqual(most);
 });
 
-test('a folder that the latest backup has needs one sandbox, however much has grown before', async () => {
+test('a folder that has only grown has nothing more in older backups', async () => {
   const history = historyOf([FULL, FULL, { id: 'old', names: ['app/a'] }, { id: 'old' }, {}]);
-  await searchFolder(history, 'secret/app');
-  expect(history.opened).toEqual([0]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { older: [], recreated: [], unchecked: [], unread: [] },
+  });
+});
+
+test('RECOVER-5: of hundreds of older backups, the next ones and those before a loss are read, and the others named', async () => {
+  const history = historyOf([...times(200, { id: 'old', names: ['app/a', 'other'] }), ...times(100, FULL)]);
+  const found = await searchFolder(history, 'secret/app');
+  if (!('folder' in found)) throw new Error('no folder');
+  expect(history.opened).toEqual([...Array(31).keys(), 200]);
+  expect(found.folder).toMatchObject({
+    older: [{ backup: history.keys[200], names: ['b', 'c'] }],
+    unchecked: [],
+    unread: history.keys.filter((_key, at) => !history.opened.includes(at)),
+  });
+  expect(describeEnd(found.folder, 'it', 1)).toContain(
+    `268 other backups were not read, from ${history.keys[31]}`,
+  );
+});
+
+test('RECOVER-5: a loss that no count shows is found', async () => {
+  const history = historyOf([
+    ...times(20, { id: 'old', names: ['app/a', 'x', 'y', 'z'] }),
+    ...times(10, FULL),
+  ]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { older: [{ backup: history.keys[20], names: ['b', 'c'] }] },
+  });
 });
 
 test.each([
@@ -146,7 +69,6 @@ test.each([
     expect(await searchFolder(history, 'secret/app')).toMatchObject({
       folder: { backup: history.keys[0], older: [{ backup: history.keys[30], names: ['b', 'c'] }] },
     });
-    expect(history.opened).toEqual([0, 30]);
   },
 );
 
@@ -168,7 +90,6 @@ test.each([
     expect(await searchFolder(history, 'secret/app')).toMatchObject({
       folder: { older: [{ backup: history.keys[4], names }], unchecked: [] },
     });
-    expect(history.opened).toEqual([0, 1, 4]);
   },
 );
 
@@ -263,35 +184,39 @@ test('RECOVER-5: a recovery fails only if it leaves a secret with an outdated ve
   expect(outdatedFailure(folder, ['a'])).toBeUndefined();
 });
 
-test('RECOVER-5: an upgrade to KV version 2 hides no loss', () => {
-  const backups = ['kv:7:2:2', 'kv:3', 'kv:3', 'kv:4'].map((engines, at) => ({
-    ...backup(at * HOUR),
-    contents: { entries: 0, mounts: 1, engines },
-  }));
-  const upgraded = ago(HOUR / 2).getTime();
-  const changes = { created: [upgraded, upgraded], deleted: [], destroyed: [] };
-  expect(new PathHistory().beforeLosses(backups, changes)).toEqual([backups[1], backups[3]]);
+test('RECOVER-5: an upgrade to KV version 2 hides no loss', async () => {
+  const [plain, before] = [
+    { id: 'old', names: ['app/a'], isPlain: true },
+    { ...FULL, isPlain: true },
+  ];
+  const history = historyOf([
+    { id: 'old', names: ['app/a'], created: { 'app/a': ago(HOUR / 2) } },
+    plain,
+    plain,
+    before,
+  ]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { older: [{ backup: history.keys[3], names: ['b', 'c'] }], recreated: [] },
+  });
 });
 
-test('RECOVER-5: the last backup before an engine was enabled is checked if another one is gone since', () => {
-  const backups = ['new:5:1:1', 'new:3 old:9:3:3', 'old:9:3:3', 'old:9:3:3'].map((engines, at) => ({
-    ...backup(at * HOUR),
-    contents: { entries: 0, mounts: 2, engines },
-  }));
-  const history = new PathHistory();
-  for (const each of backups.slice(0, 1)) history.learn(each, 'new-0');
-  const changes = { created: [], deleted: [], destroyed: [] };
-  expect(history.beforeLosses(backups, changes)).toEqual([backups[1], backups[2]]);
+test('RECOVER-5: an engine that had the path is found, although it was moved away before it was disabled', async () => {
+  const now = { id: 'new', names: ['app/a'] };
+  const history = historyOf([now, { id: 'old', names: ['app/a'], replacedBy: 'new' }, FULL, FULL]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { older: [{ backup: history.keys[2], names: ['b', 'c'] }] },
+  });
 });
 
-test('RECOVER-5: the latest loss is checked, however large the earlier ones are', async () => {
+test('RECOVER-5: the latest loss is found, however large the earlier ones are', async () => {
   const earlier = [0, 2, 4, 6].map((count) => ({
     id: 'old',
     names: ['app/a', 'app/b', ...'uvwxyz'.slice(0, count).split('')],
   }));
   const history = historyOf([{ id: 'old', names: ['app/a'] }, ...earlier]);
-  await searchFolder(history, 'secret/app');
-  expect(history.opened).toEqual([0, 1, 2, 3]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { older: [{ backup: history.keys[1], names: ['b'] }], unchecked: [] },
+  });
 });
 
 test('RECOVER-5: a backup from before a loss counts as not read if the engine had another path in it', async () => {
@@ -365,7 +290,13 @@ test('RECOVER-5: values that a restore has discarded come with a warning, and fo
   expect('secret' in one && warningsAbout(one.secret)).toEqual(warning);
   const found = await searchFolder(history, 'secret/app');
   if (!('folder' in found)) throw new Error('no folder');
-  expect(warningsAbout(found.folder)).toEqual(warning);
+  expect(warningsAboutBackup(found.folder)).toEqual(warning);
+  const doubt = (names: string[]) => doubtAboutFolder(found.folder, names, () => true, flagsFor);
+  expect(doubt(['a', 'c'])).toBeUndefined();
+  expect(doubt(['a', 'b'])).toMatchObject({
+    exitCode: 25,
+    message: expect.stringMatching(/of 1 secret: b$/),
+  });
   expect(discardedNotice(found.folder, ['a', 'c'], () => true)).toMatchObject({
     exitCode: 25,
     message: expect.stringContaining('settings and the list of secrets may differ'),
@@ -380,7 +311,7 @@ test('RECOVER-5: a named backup that a restore has discarded comes with a warnin
   const findRolledBack = () => Promise.resolve({ key: 'good.snap' });
   const found = await searchFolder({ ...historyOf([FULL]), findRolledBack, isNamed: true }, 'secret/app');
   if (!('folder' in found)) throw new Error('no folder');
-  expect(warningsAbout(found.folder)).toEqual([expect.stringContaining('--backup=good.snap')]);
+  expect(warningsAboutBackup(found.folder)).toEqual([expect.stringContaining('--backup=good.snap')]);
   expect(discardedNotice(found.folder, ['a'], () => true)).toBeUndefined();
 });
 
@@ -405,7 +336,7 @@ test('RECOVER-5: deleted versions that a restore has discarded are not recommend
   const [newer, older = ''] = history.keys;
   const afterRestoreOf = (key: string) => {
     const findRolledBack: SearchInput['findRolledBack'] = (each) =>
-      Promise.resolve(each.key === newer ? { key } : undefined);
+      Promise.resolve(each.key === key ? undefined : { key });
     return searchFolder({ ...history, findRolledBack }, 'secret/app');
   };
   expect(await afterRestoreOf(older)).toMatchObject({ folder: { backup: older, outdated: [] } });
@@ -422,7 +353,7 @@ test('older backups that may have more and were not read are named, and do not s
   const failure = new Failure('rehearsal-failed', 'needs another seal key');
   const history = historyOf(shrinking.map((engine, at) => (at === 1 ? { ...engine, failure } : engine)));
   expect(await searchFolder(history, 'secret/app')).toMatchObject({
-    folder: { backup: history.keys[0], older: [], unchecked: [history.keys[1], history.keys[4]] },
+    folder: { backup: history.keys[0], older: [], unchecked: [history.keys[1]], unread: [] },
   });
 });
 
@@ -455,11 +386,55 @@ test.each([
   ['apps/pki', 'of type pki'],
   ['apps', 'only the beginning of the path'],
 ])('%s is refused without opening every backup: %s', async (path, message) => {
-  const history = historyOf(times(20, FULL));
+  const history = historyOf(times(100, FULL));
   expect(await searchFolder(history, path)).toMatchObject({
-    miss: { failure: { message: expect.stringContaining(message) } },
+    miss: {
+      failure: {
+        message: expect.stringContaining(message),
+        hint: expect.stringContaining('69 other backups were not read'),
+      },
+    },
   });
-  expect(history.opened).toEqual([0, 19]);
+  expect(history.opened).toHaveLength(31);
+});
+
+test('RECOVER-5: behind a folder of the same name, the last backup with a secret is found too', async () => {
+  const history = historyOf([
+    ...times(50, { id: 'old', names: ['app/a', 'other'] }),
+    ...times(10, { id: 'old', names: ['app', 'app/a'] }),
+    { id: 'old', names: ['app', 'app/a', 'other'] },
+  ]);
+  expect(await searchSecret(history, 'secret/app')).toMatchObject({ secret: { backup: history.keys[50] } });
+});
+
+test.each([
+  ['is damaged', { failure: new Failure('snapshot-unproven', 'cut') }],
+  ['has this engine at another path', { ...FULL, isElsewhere: true }],
+  ['has a later, deleted version of 1 secret', { ...FULL, deleted: FULL.names, rewritten: ['app/b'] }],
+])('RECOVER-7: a folder is refused, also to an older plugin, if a newer backup %s', async (reason, newer) => {
+  const history = historyOf([newer, FULL]);
+  const found = await searchFolder(history, 'secret/app');
+  const failure = {
+    code: 'object-missing',
+    message: expect.stringContaining(reason),
+    hint: expect.stringContaining(`--backup=${history.keys[1]}`),
+  };
+  expect('folder' in found && doubtAboutFolder(found.folder, ['b'], () => true, flagsFor)).toMatchObject(
+    failure,
+  );
+  expect(withholdDoubtful(found, {})).toEqual({
+    miss: expect.objectContaining({ failure, listPath: 'secret/metadata/app/' }),
+    withheld: found,
+  });
+});
+
+test('RECOVER-8: names that no request can have are kept apart, since an older plugin would send them', async () => {
+  const names = ['app/a', 'app/../hr', 'app/x\ty'];
+  const opened = sandboxOf({ id: 'old', names, deleted: ['app/x\ty'] }, ago(0));
+  expect(await readFolder(opened, 'secret/app')).toMatchObject({
+    folder: { secrets: [{ name: 'a' }], fileOnly: [{ name: '../hr' }], unreadable: ['../hr'] },
+    deletions: new Map(),
+  });
 });
 
 test('a folder that is too large for one run is refused', async () => {

@@ -1,12 +1,12 @@
 import type { Miss } from '../../../api/recovered.ts';
 import { asFailure, type Failure } from '../../../base/failure.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
-import type { OpenedBackup, Scope } from '../../../archive/opened-backup.ts';
-import type { Absence, DeletedVersions } from '../../inspect/locate.ts';
+import { UnreadableEntry, type OpenedBackup, type Scope } from '../../../archive/opened-backup.ts';
+import type { Absence } from '../../inspect/locate.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { SandboxCandidate, WithBackup } from '../open-backup.ts';
 import type { Rollback } from './discarded.ts';
-import { PathHistory } from './history.ts';
+import { chooseToCheck } from './manifests.ts';
 import { words, warning, type Words } from '../../../base/words.ts';
 import { problemOf, withKey, nameOf } from '../../../archive/backup-names.ts';
 
@@ -24,170 +24,164 @@ export interface SearchInput {
   readonly log: (line: Words) => void;
 }
 
-/** The backup at which a search has ended. A sealed or locked namespace ends it too, since older backups could have outdated values. */
+/** A backup that can be searched. */
+export interface Backup extends SandboxCandidate {
+  /** Set if a restore has discarded its data. */
+  readonly rollback: Rollback | undefined;
+}
+
+/** What a backup has at the path. */
 export interface Hit<T> {
-  readonly found: T | Extract<Absence, { closed: unknown }>;
-  readonly manifest: BackupFacts;
+  readonly found: T;
+  readonly backup: Backup;
   /** The cluster that it was made of. */
   readonly clusterId: string;
 }
 
-type Outcome<T> = Hit<T> | 'miss' | 'damaged';
+type Missing = Extract<Absence, { miss: unknown }>;
 
-/** Finds the newest backup that has a path, with as few sandboxes as the manifests allow. Damaged backups are skipped and named. */
+/** Reads backups for one path, one after the other. Damaged ones are skipped and named. */
 export class BackupSearch<T extends object> {
-  readonly history = new PathHistory();
-  /** What the backups that lack the path have shown, in the order in which they were opened. */
-  readonly misses = new Map<BackupFacts, Partial<Miss>>();
-  /** What these backups have of a folder as deleted. */
-  readonly deletedVersions = new Map<BackupFacts, DeletedVersions | undefined>();
-  readonly #input: SearchInput;
+  readonly input: SearchInput;
+  /** The newest first. */
+  readonly backups: readonly Backup[];
+  /** The order of the search: the newest first, and those that a restore has discarded last. */
+  readonly order: readonly Backup[];
+  /** What the backups that lack the path have shown, in the order in which they were read. */
+  readonly misses = new Map<Backup, Missing>();
+  /** The backups that are damaged, or in which the entry at the path is. */
+  readonly failures = new Map<Backup, Failure>();
   readonly #scope: Scope;
   readonly #look: (backup: OpenedBackup) => Promise<T | Absence>;
-  readonly #source: AsyncGenerator<SandboxCandidate>;
-  readonly #candidates: SandboxCandidate[] = [];
-  readonly #damaged = new Map<BackupFacts, Failure>();
   /** Why the list of backups has ended early. It matters only if no listed backup has the path. */
   #listFailure: Failure | undefined;
 
-  constructor(input: SearchInput, scope: Scope, look: (backup: OpenedBackup) => Promise<T | Absence>) {
-    this.#input = input;
+  private constructor(
+    input: SearchInput,
+    backups: readonly Backup[],
+    scope: Scope,
+    look: (backup: OpenedBackup) => Promise<T | Absence>,
+  ) {
+    this.input = input;
+    this.backups = backups;
+    this.order = backups.toSorted((a, b) => Number(!!a.rollback) - Number(!!b.rollback));
     this.#scope = scope;
     this.#look = look;
-    this.#source = (async function* () {
-      yield* input.backups;
-    })();
   }
 
-  /** @returns undefined if no backup has the path */
-  async run(): Promise<Hit<T> | undefined> {
-    const first = await this.#source.next();
-    if (first.done === true) return undefined;
-    this.#add(first.value);
-    const outcome = await this.#open(first.value.manifest);
-    if (typeof outcome === 'object') return outcome;
-    if (this.misses.get(first.value.manifest)?.isFinal === true) return undefined;
-    const backups = await this.backups();
-    const hit = (await this.#searchChanges(backups)) ?? (await this.#searchRest(backups));
+  /** Lists the backups, and reads none. */
+  static async start<T extends object>(
+    input: SearchInput,
+    scope: Scope,
+    look: (backup: OpenedBackup) => Promise<T | Absence>,
+  ): Promise<BackupSearch<T>> {
+    const backups: Backup[] = [];
+    let failure: Failure | undefined;
+    try {
+      for await (const each of input.backups)
+        backups.push({ ...each, rollback: await input.findRolledBack?.(each.manifest) });
+    } catch (error) {
+      failure = asFailure(error);
+      if (backups.length === 0 || failure.code !== 'object-missing') throw error;
+    }
+    const search = new BackupSearch(input, backups, scope, look);
+    search.#listFailure = failure;
+    return search;
+  }
+
+  /**
+   * Finds the first backup that has the path. A sealed or locked namespace ends the search too, since older backups could have outdated
+   * values. Once a backup has something else at the path, such as a folder, the others are read only if a sample has the path.
+   */
+  async first(): Promise<Hit<T | Exclude<Absence, Missing>> | undefined> {
+    const hit = await this.#firstOf(this.order, true);
     if (hit === undefined && this.#listFailure !== undefined) throw this.#listFailure;
     return hit;
   }
 
-  /** All usable backups, the newest first. */
-  async backups(): Promise<BackupFacts[]> {
-    try {
-      for await (const candidate of this.#source) this.#add(candidate);
-    } catch (error) {
-      this.#listFailure = asFailure(error);
-      if (this.#listFailure.code !== 'object-missing') throw error;
+  async #firstOf(backups: readonly Backup[], maySample: boolean): ReturnType<BackupSearch<T>['first']> {
+    let sample: ReadonlySet<Backup> | undefined;
+    const leftOut: Backup[] = [];
+    for (const backup of backups) {
+      if (sample?.has(backup) === false) {
+        leftOut.push(backup);
+        continue;
+      }
+      const hit = await this.read(backup);
+      if (hit === undefined) continue;
+      const { found } = hit;
+      if (!('miss' in found)) return (await this.#firstOf(leftOut, false)) ?? { ...hit, found };
+      this.misses.set(backup, found);
+      if (found.miss.isFinal === true) break;
+      if (maySample) sample ??= this.#sampleAfter(backup, found.miss);
     }
-    return this.#candidates.map(({ manifest }) => manifest);
+    return undefined;
   }
 
-  /** The usable backups that are newer than one of them, the newest first. */
-  newerThan(backup: BackupFacts): BackupFacts[] {
-    const backups = this.#candidates.map(({ manifest }) => manifest);
-    return backups.slice(0, backups.indexOf(backup));
+  #sampleAfter(backup: Backup, { failure, location }: Partial<Miss>): Set<Backup> | undefined {
+    return failure && chooseToCheck(this.backups, this.after(backup), location?.mountId);
   }
 
-  /** The usable backups that are older than one of them, the newest first. */
-  async olderThan(backup: BackupFacts): Promise<BackupFacts[]> {
-    const backups = await this.backups();
-    return backups.slice(backups.indexOf(backup) + 1);
+  /** The backups that follow one in the order of the search. */
+  after(backup: Backup): Backup[] {
+    return this.order.slice(this.order.indexOf(backup) + 1);
   }
 
-  /** The backups that could not be searched, by their keys: all, or those that are newer than one. */
-  damaged(newerThan?: BackupFacts): Map<string, Failure> {
+  /** The backups that are newer than one, the newest first. */
+  newerThan(backup: Backup): Backup[] {
+    return this.backups.slice(0, this.backups.indexOf(backup));
+  }
+
+  /**
+   * Reads the path in a backup.
+   * @param purpose begins the line of progress
+   * @returns undefined if the backup or that entry is damaged
+   */
+  async read(backup: Backup, purpose = 'looking into'): Promise<Hit<T | Absence> | undefined> {
+    const { key } = backup.manifest;
+    for (const each of backup.skipped) this.#warn(each.key, each.failure);
+    const [number, total] = [this.backups.indexOf(backup) + 1, this.backups.length];
+    this.input.log(`${purpose} ${nameOf(key)}${total === 1 ? '' : ` (backup ${number} of ${total})`}`);
+    try {
+      return await this.input.withBackup(backup.manifest, this.#scope, async (opened) => ({
+        found: await this.#look(opened),
+        backup,
+        clusterId: opened.clusterId,
+      }));
+    } catch (error) {
+      const failure = asFailure(error);
+      if (!isDamage(error) && !(error instanceof UnreadableEntry))
+        throw number === 1 ? error : withKey(key, failure);
+      this.#warn(key, failure);
+      this.failures.set(backup, failure);
+      return undefined;
+    }
+  }
+
+  /** The backups that could not be searched, by their keys: all, or those that may have a later value than one. */
+  damaged(newerThan?: Backup): Map<string, Failure> {
     const found = new Map<string, Failure>();
-    for (const { manifest, skipped } of this.#candidates) {
-      for (const { key, failure } of skipped) found.set(key, failure);
-      if (manifest === newerThan) break;
-      const failure = this.#damaged.get(manifest);
-      if (failure !== undefined) found.set(manifest.key, failure);
+    const isOut = (backup?: Backup): boolean =>
+      newerThan !== undefined && newerThan.rollback === undefined && backup?.rollback !== undefined;
+    for (const [at, backup] of this.backups.entries()) {
+      // A restore that has discarded a backup has also discarded the unusable ones just before it.
+      if (!isOut(this.backups[at - 1]))
+        for (const { key, failure } of backup.skipped) found.set(key, failure);
+      if (backup === newerThan) break;
+      const failure = this.failures.get(backup);
+      if (failure !== undefined && !isOut(backup)) found.set(backup.manifest.key, failure);
     }
     return found;
   }
 
-  #add(candidate: SandboxCandidate): void {
-    this.#candidates.push(candidate);
-    for (const { key, failure } of candidate.skipped) this.#warn(key, failure);
-  }
-
-  /** Opens the first and the last of each series of backups whose manifests are alike. */
-  async #searchChanges(backups: readonly BackupFacts[]): Promise<Hit<T> | undefined> {
-    let rest = backups;
-    for (let [first] = rest; first !== undefined; [first] = rest) {
-      const newest = first;
-      const outcome = await this.#open(newest);
-      if (typeof outcome === 'object') return outcome;
-      rest = rest.slice(1);
-      const end = outcome === 'miss' ? rest.findIndex((each) => !this.history.isAlike(newest, each)) : 0;
-      const series = end === -1 ? rest : rest.slice(0, end);
-      const hit = await this.#bisect(series);
-      if (hit !== undefined) return hit;
-      rest = rest.slice(series.length);
-    }
-    return undefined;
-  }
-
-  /** The newest of a series that has the path, if its oldest has it. */
-  async #bisect(series: readonly BackupFacts[]): Promise<Hit<T> | undefined> {
-    let hit: Hit<T> | undefined;
-    let rest = series;
-    for (;;) {
-      const at = hit === undefined ? rest.length - 1 : Math.floor(rest.length / 2);
-      const backup = rest[at];
-      if (backup === undefined) return hit;
-      const outcome = await this.#open(backup);
-      if (outcome === 'damaged') rest = rest.toSpliced(at, 1);
-      else if (outcome === 'miss') rest = rest.slice(at + 1);
-      else [hit, rest] = [outcome, rest.slice(0, at)];
-    }
-  }
-
-  /** Equal counts do not rule out a secret that took the place of another one for a while. */
-  async #searchRest(backups: readonly BackupFacts[]): Promise<Hit<T> | undefined> {
-    const rest = backups.filter((each) => !this.misses.has(each) && !this.#damaged.has(each));
-    const isWrongPath = this.misses.values().some(({ failure }) => failure !== undefined);
-    if (rest.length === 0 || isWrongPath) return undefined;
-    this.#input.log(
-      warning(`not found so far: check the path. The other ${rest.length} backups are unlikely to have it`),
-    );
-    for (const backup of rest) {
-      const outcome = await this.#open(backup);
-      if (typeof outcome === 'object') return outcome;
-    }
-    return undefined;
-  }
-
-  async #open(manifest: BackupFacts): Promise<Outcome<T>> {
-    if (this.misses.has(manifest)) return 'miss';
-    if (this.#damaged.has(manifest)) return 'damaged';
-    const total = this.#candidates.length;
-    const number = this.#candidates.findIndex((each) => each.manifest === manifest) + 1;
-    this.#input.log(
-      `looking into ${nameOf(manifest.key)}${total === 1 ? '' : ` (backup ${number} of ${total})`}`,
-    );
-    try {
-      const { found, clusterId } = await this.#input.withBackup(manifest, this.#scope, async (backup) => ({
-        found: await this.#look(backup),
-        clusterId: backup.clusterId,
-      }));
-      if (!('miss' in found)) return { found, manifest, clusterId };
-      this.misses.set(manifest, found.miss);
-      this.deletedVersions.set(manifest, found.deletedVersions);
-      this.history.learn(manifest, found.miss.location?.mountId);
-      return 'miss';
-    } catch (error) {
-      const failure = asFailure(error);
-      if (!isDamage(error)) throw number === 1 ? error : withKey(manifest.key, failure);
-      this.#warn(manifest.key, failure);
-      this.#damaged.set(manifest, failure);
-      return 'damaged';
-    }
-  }
-
   #warn(key: string, failure: Failure): void {
-    this.#input.log(warning(words`${key} is skipped: ${problemOf(failure, key)}`));
+    this.input.log(warning(words`${key} is skipped: ${problemOf(failure, key)}`));
   }
+}
+
+/** For `catch`: a backup that is read only for advice must not keep the chosen one from being used. */
+export function unlessInterrupted(error: unknown): undefined {
+  const failure = asFailure(error);
+  if (failure.code === 'interrupted') throw failure;
+  return undefined;
 }

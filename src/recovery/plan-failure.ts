@@ -1,0 +1,80 @@
+import type { RecoveredFolder } from '../api/recovered-folder.ts';
+import { Failure } from '../base/failure.ts';
+import { countOf, listNames, type MaySee } from './describe-folder.ts';
+import { undeleteCommand } from './kv-commands.ts';
+import { inFolder } from './kv-path.ts';
+import { namesFromBackup, type FolderPlan } from './live/folder-plan.ts';
+import { discardedNotice, notBackFailure, outdatedFailure, unreadableFailure } from './not-back.ts';
+
+/** Why secrets may be missing or wrong although all that was planned is written. */
+export function planFailure(folder: RecoveredFolder, plan: FolderPlan, maySee: MaySee): Failure | undefined {
+  return (
+    forbiddenFailure(folder, plan.secrets.filter(({ state }) => state === 'forbidden').length) ??
+    unreadableFailure(folder, false, maySee) ??
+    stillDamaged(folder, plan, maySee) ??
+    stillDeleted(folder, plan, maySee) ??
+    outdatedFailure(folder, namesFromBackup(plan)) ??
+    notBackFailure(folder, plan.onlyDeleted, maySee) ??
+    discardedNotice(folder, namesFromBackup(plan), maySee)
+  );
+}
+
+/** Fails if the token may not recover some secrets of the backup. */
+export function forbiddenFailure({ path }: RecoveredFolder, count: number): Failure | undefined {
+  if (count === 0) return undefined;
+  return new Failure(
+    'server-forbidden',
+    `${path}: ${countOf(count)} not recovered: your token is not permitted`,
+    {
+      hint: 'It needs read, create and update on each secret, or read and list for --file. Run the command again with such a token.',
+    },
+  );
+}
+
+function stillDamaged(
+  { path }: RecoveredFolder,
+  { secrets }: FolderPlan,
+  maySee: MaySee,
+): Failure | undefined {
+  const left = secrets.filter(({ state, willWrite }) => state === 'damaged' && !willWrite);
+  if (left.length === 0) return undefined;
+  const names = listNames(
+    left.map(({ secret }) => secret.name),
+    maySee,
+  );
+  return new Failure(
+    'server-failed',
+    `${path}: not all is back: the running OpenBao fails to read ${countOf(left.length)}${names}`,
+    {
+      hint: 'bao kv get shows the reason. To write the values of the backup as a new version, add --overwrite.',
+    },
+  );
+}
+
+/** The live server has later values of these than the backup, so `--overwrite` is the second choice. */
+function stillDeleted(folder: RecoveredFolder, { secrets }: FolderPlan, maySee: MaySee): Failure | undefined {
+  const left = secrets.filter(({ state, willWrite }) => state === 'changedThenDeleted' && !willWrite);
+  if (left.length === 0) return undefined;
+  const names = listNames(
+    left.map(({ secret }) => secret.name),
+    maySee,
+  );
+  const undeletable = left.filter(({ current }) => current.isDestroyed !== true);
+  const first = undeletable.find(({ secret }) => maySee(secret.name));
+  const command =
+    first === undefined
+      ? 'bao kv undelete'
+      : undeleteCommand(inFolder(folder, first.secret.name), first.current.version);
+  const later = [
+    undeletable.length > 0 && `OpenBao still has the latest ones: undelete each, as in ${command}`,
+    undeletable.length < left.length &&
+      'Where the latest version is destroyed, OpenBao may have an earlier one: see bao kv metadata get and bao kv rollback',
+  ];
+  return new Failure(
+    'object-missing',
+    `${folder.path}: not all is back: ${countOf(left.length)} changed since the backup, and then deleted${names}`,
+    {
+      hint: `For the older values of the backup, add --overwrite. ${later.filter(Boolean).toReversed().join('. ')}`,
+    },
+  );
+}
