@@ -3,6 +3,7 @@ import type { Scope } from '../archive/opened-backup.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import type { StreamEnd } from './entry-stream.ts';
 import { malformedSnapshot, UnknownLayout, WrongKey } from './failures.ts';
+import { keyAfter } from './folders.ts';
 import { Keyring, unseal, type Keys } from './keys.ts';
 import { PlainEngine } from './kv/plain-engine.ts';
 import { Selection, type LatestScope } from './kv/selection.ts';
@@ -33,8 +34,8 @@ export class Collector {
   readonly #engines = new Map<string, KvEngine | Failure>();
   /** The secrets engines of the namespace that is being read, by their UUIDs. */
   #mounts: { readonly of: NamespaceStorage; readonly byId: ReadonlyMap<string, StoredMount> } | undefined;
-  /** The large folder that the last entry was in, and its engine if the scope needs it. Most entries are in the same as the last. */
-  #folder: string | undefined;
+  /** If the last entry was in a large folder: the first key after that, and its engine if the scope needs it. */
+  #folderEnd: string | undefined;
   #engine: KvEngine | undefined;
   #keyring: Keyring | undefined;
   #held = 0;
@@ -53,14 +54,14 @@ export class Collector {
   add(key: string, value: Buffer): void {
     const engine = this.engineAt(key);
     if (engine !== undefined) this.guarded(engine, () => engine.add(key, value));
-    else if (this.#folder === undefined) this.#addToNamespace(key, value);
+    else if (this.#folderEnd === undefined) this.#addToNamespace(key, value);
   }
 
   /** The KV engine that the next entry belongs to, if the scope needs it and it has no fault. */
   engineAt(key: string): KvEngine | undefined {
-    if (this.#folder !== undefined && key.startsWith(this.#folder)) return this.#engine;
-    const [place, namespace = '', folder, id] = PLACE.exec(key) ?? [];
-    this.#folder = folder && place;
+    if (this.#folderEnd !== undefined && key < this.#folderEnd) return this.#engine;
+    const [place = '', namespace = '', folder, id] = PLACE.exec(key) ?? [];
+    this.#folderEnd = folder && keyAfter(place);
     this.#engine = id === undefined ? undefined : this.#neededEngine(this.storage(namespace), id);
     return this.#engine;
   }

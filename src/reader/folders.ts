@@ -21,3 +21,12 @@ export function compareNames(one: string, other: string): number {
   while (at < one.length && one[at] === other[at]) at += 1;
   return (one.codePointAt(at) ?? -1) - (other.codePointAt(at) ?? -1);
 }
+
+/**
+ * The first key that sorts after all in a folder. Comparing with it is several times quicker than `startsWith`, which counts where
+ * it runs for every entry.
+ * @param folder with its trailing slash
+ */
+export function keyAfter(folder: string): string {
+  return `${folder.slice(0, -1)}0`;
+}

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { posix } from 'node:path';
 import { wasDeleted, type Metadata, type Values } from '../../archive/opened-backup.ts';
 import { malformedSnapshot, UnknownLayout } from '../failures.ts';
+import { keyAfter } from '../folders.ts';
 import { EncryptedNames } from './encrypted-names.ts';
 import { valuesIn, type EngineInput } from './engine.ts';
 import { dataOfVersion, parseConfig, StoredMetadata } from './messages.ts';
@@ -23,6 +24,7 @@ export class VersionedEngine {
   readonly secrets = new Map<string, Buffer | undefined>();
   /** The beginning of all its keys. */
   readonly #folder: string;
+  readonly #folderEnd: string;
   readonly #settings = new Map<string, Buffer>();
   /** The encrypted values of the versions that are needed, by their paths in `versions/`; undefined until they are met. */
   readonly #versions = new Map<string, Buffer | undefined>();
@@ -33,6 +35,7 @@ export class VersionedEngine {
   constructor(input: EngineInput) {
     this.input = input;
     this.#folder = `${input.prefix}${input.mount.backend_aware_uuid}/`;
+    this.#folderEnd = keyAfter(this.#folder);
   }
 
   /**
@@ -40,7 +43,7 @@ export class VersionedEngine {
    * @throws {UnknownLayout}
    */
   add(key: string, value: Buffer): void {
-    if (!key.startsWith(this.#folder))
+    if (key < this.#folder || key >= this.#folderEnd)
       throw new UnknownLayout('has a KV engine in the middle of its upgrade to version 2');
     const path = key.slice(this.#folder.length);
     if (path.startsWith(VERSIONS)) this.#addVersion(path.slice(VERSIONS.length), value);
