@@ -133,7 +133,7 @@ function requireEnough(found: readonly FoundKey[], threshold: number): UnsealKey
   throw withUnused(message, unusable(found), 'Get the others from their holders.');
 }
 
-/** A key in a comment is not used: whoever tests some keys must not succeed with others. */
+/** A key in a comment is not used: a test of some keys must not succeed with others. */
 function usableKeys(found: readonly FoundKey[]): string[] {
   return found.flatMap((one) => ('key' in one && !one.isInComment ? [one.key] : []));
 }

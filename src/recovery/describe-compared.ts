@@ -10,7 +10,7 @@ const OLDER_EXECUTOR =
 /** Formats the differences, one per line. */
 export function describeCompared(compared: Compared): string {
   const { from, to, clusters, parts, moreParts, engineIds = {}, skipped, unreadable = [] } = compared;
-  const withId = (path: string): string => path + describeIds(engineIds[path]);
+  const withId = (path: string): string => printableName(path) + describeIds(engineIds[path]);
   const lines = PARTS.flatMap((part) =>
     section(part, parts[part], part === 'secrets engines' ? withId : undefined),
   );

@@ -15,7 +15,7 @@ export function whyUnaddressable(name: string): string | undefined {
 /** Why a secret is not written to a server; undefined for an ordinary one. */
 export function whyFileOnly(engine: 1 | 2, name: string, data: RecoveredVersion['data']): string | undefined {
   const isError = engine === 1 && Object.keys(data).length === 1 && 'error' in data;
-  const reason = 'KV version 1 answers every read of a secret whose only key is "error" with an error';
+  const reason = 'KV version 1 fails every read of a secret whose only key is "error"';
   return whyUnaddressable(name) ?? (isError ? reason : undefined);
 }
 

@@ -2,6 +2,7 @@
 import { Failure } from '../base/failure.ts';
 import { readRepeatably } from '../base/named-file.ts';
 import { words, type Words } from '../base/words.ts';
+import { KEY_BYTES } from '../reader/gcm.ts';
 import { unsetVariableHint, type Seal } from './seal-configuration.ts';
 
 /** One key of a static seal. */
@@ -12,9 +13,7 @@ export interface StaticKey {
 
 type Variables = Readonly<Record<string, string>>;
 
-const KEY_BYTES = 32;
-
-/** The server tells the encoding of a key by its length alone, so it takes no line break after one. */
+/** The server infers the encoding of a key from its length alone, so it takes no line break after one. */
 const ENCODINGS: readonly (readonly [RegExp, BufferEncoding])[] = [
   [/^[0-9a-f]{64}$/i, 'hex'],
   [/^[A-Za-z0-9+/]{43}=$/, 'base64'],

@@ -40,7 +40,7 @@ export function sandboxSettingsFor(input: CommandInput): SettingsFor<SandboxSett
   const sealFor = sealSettingsFor(input);
   machineSettings(input.settings, input.env);
   return async (facts, reader) => {
-    // First, so that nobody enters unseal keys in vain.
+    // First, so that the user does not enter unseal keys in vain.
     const machine = machineSettings(input.settings, input.env, facts);
     return onMachine(input, machine, await sealFor(facts, reader));
   };

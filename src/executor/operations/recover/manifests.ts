@@ -2,7 +2,7 @@
 import { MAX_LISTED_ENGINES, parseEngineList, type EngineCounts } from '../../../archive/engine-list.ts';
 import { manifestIn, type BackupFacts } from '../../../archive/facts.ts';
 
-/** How many further backups are read when the answer does not depend on them: those that come next, and those from before a loss. */
+/** How many further backups are read when the result does not depend on them: those that come next, and those from before a loss. */
 const CHECKED = { next: 30, beforeLoss: 10 };
 
 /** The engines in a manifest by their short IDs; undefined if it does not list them all. */

@@ -48,7 +48,7 @@ export async function searchSecret(
   };
 }
 
-/** What to tell if `newest` lacks the wanted version. */
+/** The fields that explain the result if `newest` lacks the wanted version. */
 function lostVersion(
   { isNamed }: SearchInput,
   { found: { secret, latest }, backup }: SecretHit,
