@@ -67,8 +67,8 @@ class PairReading {
   }
 
   #result(side: Side, end: StreamEnd | UnknownLayout | undefined): ReadBackup {
-    if (end === undefined || end instanceof UnknownLayout)
-      throw end ?? new Failure('internal', 'a snapshot has not ended');
+    if (end === undefined) throw new Failure('internal', 'a snapshot has not ended');
+    if (end instanceof UnknownLayout) throw end;
     try {
       return resultOf(this.#collectors[side], end, this.#inputs[side]);
     } catch (error) {
