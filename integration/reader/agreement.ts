@@ -2,10 +2,10 @@
 import { appendFile, mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { expect } from '@jest/globals';
-import type { SecretLocation } from '../../src/api/recovered.ts';
 import type { OpenedBackup } from '../../src/archive/opened-backup.ts';
 import { messageOf } from '../../src/base/failure.ts';
 import { isRecord } from '../../src/base/json.ts';
+import { pathOf } from '../../src/reader/testing/reading.ts';
 
 /** One line of JSON for each server, with the number of cases in which the reader agreed with it. */
 const RESULTS = 'test-results/reader.jsonl';
@@ -94,9 +94,4 @@ export function remembering(server: OpenedBackup): OpenedBackup {
     readVersion: (secret, version, state) =>
       once([version, pathOf(secret)], () => server.readVersion(secret, version, state)),
   };
-}
-
-/** The path of a secret or folder from the root namespace. */
-export function pathOf({ namespace, mount, name }: SecretLocation): string {
-  return namespace + mount + name;
 }

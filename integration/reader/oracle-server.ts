@@ -1,14 +1,11 @@
 /** A real server that the reader is compared with. */
 import { Readable } from 'node:stream';
 import type { OpenedBackup } from '../../src/archive/opened-backup.ts';
-import { bytesField } from '../../src/archive/protobuf.ts';
-import { entryAt } from '../../src/archive/state.ts';
 import { sandboxBackup } from '../../src/executor/inspect/sandbox-backup.ts';
 import { OpenBaoNode, type Health } from '../../src/openbao/node.ts';
-import { STORED_ROOT_KEY } from '../../src/reader/keys.ts';
 import type { BackupInput } from '../../src/reader/read-backup.ts';
 import { combineShares } from '../../src/reader/shamir.ts';
-import { readBeginning } from '../../src/sandbox/core-entries.ts';
+import { KEY_ENTRIES, readCoreEntries, storedRootKeyIn } from '../../src/sandbox/core-entries.ts';
 import { send } from '../servers/http.ts';
 import { startAlone, type OpenBaoNode as Container, type ServerProgram } from '../servers/openbao.ts';
 import { until } from '../servers/until.ts';
@@ -26,8 +23,6 @@ export interface Snapshot extends BackupInput {
 }
 
 const { signal } = new AbortController();
-/** Of an entry in a snapshot. */
-const VALUE_FIELD = 2;
 const STATIC_KEY = '5e'.repeat(32);
 const SHARES = { secret_shares: 5, secret_threshold: 3 };
 
@@ -115,7 +110,7 @@ export class OracleServer implements AsyncDisposable {
     const { status, body } = await send(`${this.#node.address}/v1/sys/storage/raft/snapshot`, { headers });
     if (status !== 200) throw new Error(`the snapshot was refused with ${status}: ${body.toString()}`);
     const time = new Date(Date.now() + later);
-    const storedRootKey = await storedRootKeyIn(body);
+    const storedRootKey = await storedRootKeyOf(body);
     const sealKey = await this.#sealKeyFor(storedRootKey);
     const chunks = () => Promise.resolve(Readable.from([body]));
     return { key: 'oracle.snap', chunks, keys: { sealKeys: [sealKey] }, time, sealKey, storedRootKey };
@@ -163,11 +158,8 @@ export class OracleServer implements AsyncDisposable {
   }
 }
 
-async function storedRootKeyIn(snapshot: Buffer): Promise<Buffer> {
-  const bytes = Buffer.concat(
-    (await readBeginning(Readable.from([snapshot]), new Set([STORED_ROOT_KEY]))).found,
-  );
-  const entry = entryAt(bytes, 0);
-  if (typeof entry !== 'object') throw new Error('the snapshot has no stored root key');
-  return bytesField(bytes.subarray(entry.keyEnd), VALUE_FIELD);
+async function storedRootKeyOf(snapshot: Buffer): Promise<Buffer> {
+  const stored = storedRootKeyIn(await readCoreEntries(Readable.from([snapshot]), KEY_ENTRIES));
+  if (stored === undefined) throw new Error('the snapshot has no stored root key');
+  return stored;
 }

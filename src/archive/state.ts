@@ -79,7 +79,7 @@ export class StateReader {
       }
       if (isRootKey(entry)) {
         if (entry.end > bytes.length) break;
-        this.#rootKeyId = sealKeyId(bytesField(bytes.subarray(entry.keyEnd, entry.end), VALUE_FIELD));
+        this.#rootKeyId = sealKeyId(valueOfEntry(bytes, entry));
       }
       this.#census.add(entry.key);
       this.#onKey(entry.key);
@@ -106,4 +106,9 @@ export function entryAt(bytes: Buffer, at: number): Entry | 'unknown' | undefine
   const end = length.end + length.value;
   if (keyLength.value > MAX_FIELD_BYTES || keyEnd > end) return 'unknown';
   return keyEnd > bytes.length ? undefined : { key: bytes.subarray(keyLength.end, keyEnd), keyEnd, end };
+}
+
+/** The value of an entry that is complete in some bytes. */
+export function valueOfEntry(bytes: Buffer, { keyEnd, end }: Entry): Buffer {
+  return bytesField(bytes.subarray(keyEnd, end), VALUE_FIELD);
 }

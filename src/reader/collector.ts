@@ -101,8 +101,7 @@ export class Collector {
    * @throws {Failure} {@link WrongKey}, {@link UnknownLayout}, or `snapshot-unproven`
    */
   end(key: string, { archive, sums }: StreamEnd): void {
-    this.#keyring ??= Keyring.open(this.storage('').entries, this.#keys);
-    if (this.#keyring === undefined) throw new WrongKey(key, archive);
+    if (this.#openKeyring() === undefined) throw new WrongKey(key, archive);
     // Another key proves nothing: after a forced restore, a server signs with the key that it had before.
     const signed = (this.#keys.sealKeys ?? []).flatMap((sealKey) => unseal(sums.sealed, sealKey) ?? []);
     if (signed.some((list) => linesOf(list) !== linesOf(sums.plain)))
@@ -149,10 +148,15 @@ export class Collector {
     return engineOf(mount) === 2 ? new VersionedEngine(input) : new PlainEngine(input);
   }
 
+  /** Undefined if the keys are wrong. */
+  #openKeyring(): Keyring | undefined {
+    return (this.#keyring ??= Keyring.open(this.storage('').entries, this.#keys));
+  }
+
   #requireKeyring(): Keyring {
-    this.#keyring ??= Keyring.open(this.storage('').entries, this.#keys);
-    if (this.#keyring === undefined) throw new Failure('internal', 'the snapshot is read without its keys');
-    return this.#keyring;
+    const keyring = this.#openKeyring();
+    if (keyring === undefined) throw new Failure('internal', 'the snapshot is read without its keys');
+    return keyring;
   }
 
   #hold(bytes: Buffer): Buffer {

@@ -3,7 +3,7 @@ import { Failure } from '../base/failure.ts';
 import { countOf, listNames, type MaySee } from './describe-folder.ts';
 import { undeleteCommand } from './kv-commands.ts';
 import { inFolder } from './kv-path.ts';
-import { namesFromBackup, type FolderPlan } from './live/folder-plan.ts';
+import { leftAs, namesFromBackup, namesOf, type FolderPlan } from './live/folder-plan.ts';
 import { discardedNotice, notBackFailure, outdatedFailure, unreadableFailure } from './not-back.ts';
 
 /** Why secrets may be missing or wrong although all that was planned is written. */
@@ -31,17 +31,10 @@ export function forbiddenFailure({ path }: RecoveredFolder, count: number): Fail
   );
 }
 
-function stillDamaged(
-  { path }: RecoveredFolder,
-  { secrets }: FolderPlan,
-  maySee: MaySee,
-): Failure | undefined {
-  const left = secrets.filter(({ state, willWrite }) => state === 'damaged' && !willWrite);
+function stillDamaged({ path }: RecoveredFolder, plan: FolderPlan, maySee: MaySee): Failure | undefined {
+  const left = leftAs(plan, 'damaged');
   if (left.length === 0) return undefined;
-  const names = listNames(
-    left.map(({ secret }) => secret.name),
-    maySee,
-  );
+  const names = listNames(namesOf(left), maySee);
   return new Failure(
     'server-failed',
     `${path}: not all is back: the running OpenBao fails to read ${countOf(left.length)}${names}`,
@@ -52,13 +45,10 @@ function stillDamaged(
 }
 
 /** The live server has later values of these than the backup, so `--overwrite` is the second choice. */
-function stillDeleted(folder: RecoveredFolder, { secrets }: FolderPlan, maySee: MaySee): Failure | undefined {
-  const left = secrets.filter(({ state, willWrite }) => state === 'changedThenDeleted' && !willWrite);
+function stillDeleted(folder: RecoveredFolder, plan: FolderPlan, maySee: MaySee): Failure | undefined {
+  const left = leftAs(plan, 'changedThenDeleted');
   if (left.length === 0) return undefined;
-  const names = listNames(
-    left.map(({ secret }) => secret.name),
-    maySee,
-  );
+  const names = listNames(namesOf(left), maySee);
   const undeletable = left.filter(({ current }) => current.isDestroyed !== true);
   const first = undeletable.find(({ secret }) => maySee(secret.name));
   const command =

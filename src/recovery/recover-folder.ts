@@ -16,7 +16,9 @@ import type { EngineAction } from './live/engine.ts';
 import { readFolderAccess, type FolderAccess } from './live/folder-access.ts';
 import {
   gapsOf,
+  leftAs,
   namesFromBackup,
+  namesOf,
   OVERWRITTEN,
   planFolder,
   type FolderPlan,
@@ -117,7 +119,7 @@ export async function recoverFolder(
   const plan = await planFolder(session, flags.overwrite === true);
   const server = await identifyServer(live, folder.clusterId);
   log(['', server.description, ...describePlan(folder, plan, maySee)].join('\n'));
-  const toWrite = plan.secrets.filter(({ willWrite }) => willWrite).map(({ secret }) => secret.name);
+  const toWrite = namesOf(plan.secrets.filter(({ willWrite }) => willWrite));
   const wanted = toWrite.length;
   const report = { ...reportOf(folder, plan.older), ...planReport(plan, maySee) };
   const doubt = doubtAboutFolder(folder, toWrite, maySee, commandFor);
@@ -228,12 +230,11 @@ function planReport(
 /** What is not as it was in the backup. */
 function leftovers({ secrets }: FolderPlan, writes: FolderWrites, maySee: MaySee): string[] {
   const written = new Set(writes.written);
-  const namesOf = (some: FolderPlan['secrets']): string[] => some.map(({ secret }) => secret.name);
   const line = (names: readonly string[], what: string, fix: string): string[] =>
     names.length === 0 ? [] : [`${countOf(names.length)} ${what}${listNames(names, maySee)}. ${fix}`];
   return [
     ...line(
-      namesOf(secrets.filter(({ state, willWrite }) => state === 'changed' && !willWrite)),
+      namesOf(leftAs({ secrets }, 'changed')),
       'changed since the backup, and not overwritten',
       'For the values of the backup, add --overwrite',
     ),

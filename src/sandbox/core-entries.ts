@@ -1,6 +1,5 @@
 import { ArchiveVerifier, stateListener } from '../archive/archive.ts';
-import { bytesField } from '../archive/protobuf.ts';
-import { entryAt } from '../archive/state.ts';
+import { entryAt, valueOfEntry } from '../archive/state.ts';
 import { STORED_ROOT_KEY } from '../reader/keys.ts';
 
 /**
@@ -19,7 +18,6 @@ export const KEY_ENTRIES: readonly string[] = [
 
 /** Entries are sorted by their keys, and this one would follow the last in `core/`. */
 const AFTER_CORE = 'core0';
-const VALUE_FIELD = 2;
 
 /**
  * Reads entries under `core/`, as stored in `state.bin`. They come early in a snapshot. The rest is not read, so the
@@ -76,7 +74,7 @@ export function storedRootKeyIn(entries: Buffer): Buffer | undefined {
 export function decodeEntry(bytes: Buffer): [key: string, value: Buffer][] {
   const entry = entryAt(bytes, 0);
   if (typeof entry !== 'object') return [];
-  return [[entry.key.toString('latin1'), bytesField(bytes.subarray(entry.keyEnd), VALUE_FIELD)]];
+  return [[entry.key.toString('latin1'), valueOfEntry(bytes, entry)]];
 }
 
 type KeySet = Pick<ReadonlySet<string>, 'has'>;

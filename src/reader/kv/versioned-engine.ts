@@ -88,7 +88,7 @@ export class VersionedEngine {
   /** The values of a version of one of its {@link secrets}; undefined if they are missing, or cannot be read. */
   read(name: string, version: number): Values | undefined {
     const stored = this.secrets.get(name);
-    for (const spelling of stored === undefined ? [] : new Set([name, new StoredMetadata(stored).name])) {
+    for (const spelling of stored === undefined ? [] : spellingsOf(name, new StoredMetadata(stored))) {
       const path = this.#pathOf(spelling, version);
       const value = this.#versions.get(path);
       const plaintext = value && this.input.keyring.decrypt(this.#folder + VERSIONS + path, value);
@@ -132,11 +132,11 @@ export class VersionedEngine {
     }
   }
 
-  #expectVersionsOf(name: string, { name: spelled, latest, versions }: StoredMetadata): void {
+  #expectVersionsOf(name: string, metadata: StoredMetadata): void {
+    const { latest, versions } = metadata;
     const { kind } = this.input.selection;
     const needsAll = kind === 'secret' || kind === 'everything';
-    // A request may spell a name with further slashes. That finds the same metadata, but gives its version another path.
-    for (const spelling of new Set([name, spelled])) {
+    for (const spelling of spellingsOf(name, metadata)) {
       for (const version of versions) {
         if (needsAll || version === latest) this.#versions.set(this.#pathOf(spelling, version), undefined);
         else if (kind === 'latest') this.#olderVersions.add(this.#pathOf(spelling, version));
@@ -154,6 +154,11 @@ export class VersionedEngine {
     const digest = hash('sha256', `${this.#settings.get(SALT)?.toString() ?? ''}${name}|${version}`);
     return `${digest.slice(0, 3)}/${digest.slice(3)}`;
   }
+}
+
+/** A request may spell a name with further slashes. That finds the same metadata, but gives its version another path. */
+function spellingsOf(name: string, metadata: StoredMetadata): Set<string> {
+  return new Set([name, metadata.name]);
 }
 
 /** The name under which a server lists a secret. */

@@ -151,11 +151,21 @@ export function needsMetadata({ secret, current }: Pick<PlannedSecret, 'secret' 
   return current.version === 0 && hasSettings(secret.metadata);
 }
 
+/** The secrets in a state that a plan does not write. */
+export function leftAs({ secrets }: Pick<FolderPlan, 'secrets'>, wanted: SecretState): PlannedSecret[] {
+  return secrets.filter(({ state, willWrite }) => state === wanted && !willWrite);
+}
+
+/** The names of some secrets of a plan. */
+export function namesOf(secrets: readonly PlannedSecret[]): string[] {
+  return secrets.map(({ secret }) => secret.name);
+}
+
 /** The secrets that have the values of the backup once a plan is carried out. */
 export function namesFromBackup({ secrets }: Pick<FolderPlan, 'secrets'>): string[] {
-  return secrets
-    .filter(({ state, gap, willWrite }) => willWrite || state === 'same' || gap !== undefined)
-    .map(({ secret }) => secret.name);
+  return namesOf(
+    secrets.filter(({ state, gap, willWrite }) => willWrite || state === 'same' || gap !== undefined),
+  );
 }
 
 /** Where a secret of a folder is, with what the backup has of it. */
