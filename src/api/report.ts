@@ -1,6 +1,7 @@
 import { wouldDeleteSchema } from './would-delete.ts';
 import * as z from 'zod';
 import { choiceSchema } from './candidates.ts';
+import { keyChangesSchema } from './key-changes.ts';
 import { lossListSchema } from './losses.ts';
 import { productSchema } from './product.ts';
 import { protectionSchema, splitPoliciesSchema } from './protection.ts';
@@ -246,6 +247,7 @@ const resultSchema = z.looseObject({
       product: productSchema.optional(),
       sealType: z.string().optional(),
       shares: z.string().optional(),
+      hasLegacySeal: z.boolean().optional(),
       clusterId: z.string().optional(),
     })
     // For the comparison with kept disks. `members` are IDs, and missing from older executors.
@@ -272,6 +274,8 @@ const resultSchema = z.looseObject({
   sandboxNotes: z.array(z.string()).optional().catch(undefined),
   /** The backup that replaced the data; `proven` if the run saw that the old data is gone. */
   restored: z.object({ key: z.string(), proven: z.boolean() }).optional().catch(undefined),
+  /** For `restore`: the keys that it puts back. Missing from older executors. */
+  keys: keyChangesSchema.optional().catch(undefined),
   rehearsal: rehearsalSchema.optional().catch(undefined),
   /** The destination of `copy` after the run. */
   copy: copySchema.optional().catch(undefined),

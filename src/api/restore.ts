@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { choiceSchema } from './candidates.ts';
+import { keyChangesSchema } from './key-changes.ts';
 import type { OpenBaoCluster } from './cluster/resource.ts';
 import { commonStatus } from './condition.ts';
 import { sourceSchema } from './restore-source.ts';
@@ -63,7 +64,7 @@ export const RESTORE_PHASES = [
   'Unknown',
 ] as const;
 
-/** What a person may have to do on each server after a forced restore. */
+/** What a person may have to do on each server after a restore. */
 export const RESTORE_STEPS = ['AddSeal', 'AddDisabledSeal', 'Restart', 'Unseal', 'Migrate'] as const;
 
 /** One of {@link RESTORE_STEPS}. */
@@ -126,8 +127,11 @@ export const restoreStatusSchema = z.object({
     .readonly()
     .optional()
     .describe(
-      'What the servers need after a forced restore. The message asks for what the operator cannot do itself.',
+      'What the servers need after a forced restore, or one of another cluster. The message asks for what the operator cannot do itself.',
     ),
+  keys: keyChangesSchema
+    .optional()
+    .describe('The keys that the restore has put back. Older executors do not report them.'),
   snapshot: z
     .string()
     .optional()

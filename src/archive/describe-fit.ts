@@ -31,6 +31,10 @@ export function describeMisfit(
       `${made} ${servers.version ?? ''}`,
       `Upgrade the servers first, or restore it anyway with ${force}.`,
     ],
+    LegacySeal: [
+      'has the Shamir seal of Vault before 1.3, which OpenBao cannot unseal',
+      'Restore it into Vault, and rekey it there: that replaces the seal. A backup from after the rekey opens in OpenBao.',
+    ],
     OtherSealType: [
       `needs the ${backup.sealType ?? ''} seal, but the servers have the ${servers.sealType ?? ''} seal`,
       backup.sealType === 'shamir'
@@ -54,6 +58,14 @@ export function describeMisfit(
   return { message, hint };
 }
 
+/** All that a forced restore gives up, in sentences. */
+export function describeWaived(waived: readonly Misfit[], subject: FitSubject): string[] {
+  return [
+    ...waived.map((reason) => `The backup ${describeMisfit(reason, subject).message}.`),
+    'The servers do not check that their seal opens the backup.',
+  ];
+}
+
 /** The command that a step takes on a server; undefined if it has none. */
 export function commandOf(step: RestoreStep, product: Product | undefined): string | undefined {
   const unseal = `${product === 'vault' ? 'vault' : 'bao'} operator unseal`;
@@ -72,8 +84,9 @@ export function describeSteps(
       ({
         AddSeal: `${stanza}.`,
         AddDisabledSeal: `${stanza}, with disabled = "true".`,
-        Restart: 'Restart each server: until then it refuses the right keys.',
-        Unseal: `On each server that is sealed, enter ${keys}: ${commandOf(step, servers.product) ?? ''}`,
+        Restart:
+          'Restart each server, standbys first, even if it is still unsealed: only a restart shows that the data opens.',
+        Unseal: `On each server, enter ${keys}: ${commandOf(step, servers.product) ?? ''}`,
         Migrate: `On each server, enter ${keys}: ${commandOf(step, servers.product) ?? ''}`,
       })[step],
   );

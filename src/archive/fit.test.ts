@@ -1,12 +1,13 @@
 import { expect, test } from '@jest/globals';
-import { describeMisfit, describeSteps } from './describe-fit.ts';
+import { describeMisfit, describeSteps, describeWaived } from './describe-fit.ts';
 import { fitOf, serverSideOf, type BackupSide, type ServerSide, type Side } from './fit.ts';
 
-/** `yes`, the steps, or the reason; and after a slash the same for a forced restore, if that differs. */
+/** `yes`, the steps if a restart is not enough, or the reason; and after a slash the same for a forced restore, if that differs. */
 function answer(backup: BackupSide, servers: ServerSide): string {
   const answers = [false, true].map((isForced) => {
     const fit = fitOf(backup, servers, { isForced });
-    return fit.fits ? fit.steps.join('+') || 'yes' : fit.reason;
+    // Each forced restore has a restart, which a test of its own shows.
+    return fit.fits ? fit.steps.join('+').replace(/^Restart$/, '') || 'yes' : fit.reason;
   });
   return [...new Set(answers)].join(' / ');
 }
@@ -41,20 +42,19 @@ const SEALS: Side[] = [
   { sealType: 'plugin' },
   {},
 ];
-const [OWN, UNSURE] = ['yes / Unseal', 'yes / Restart+Unseal'];
-const [KEYS, SHARES] = ['OtherUnsealKeys / Unseal', 'OtherUnsealKeys / Restart+Unseal'];
+const [OWN, KEYS] = ['yes / Restart+Unseal', 'OtherUnsealKeys / Restart+Unseal'];
 const [TO_AUTO, TO_SHAMIR] = ['OtherSealType / Restart+Migrate', 'OtherSealType / AddSeal+Restart'];
 const TO_OTHER = 'OtherSealType / AddDisabledSeal+Restart+Migrate';
 
 const BY_SEAL = [
-  [OWN, KEYS, SHARES, UNSURE, TO_AUTO, TO_AUTO, TO_AUTO, 'yes'],
-  [KEYS, OWN, SHARES, UNSURE, TO_AUTO, TO_AUTO, TO_AUTO, 'yes'],
-  [SHARES, SHARES, OWN, UNSURE, TO_AUTO, TO_AUTO, TO_AUTO, 'yes'],
-  [UNSURE, UNSURE, UNSURE, UNSURE, TO_AUTO, TO_AUTO, TO_AUTO, 'yes'],
+  [OWN, KEYS, KEYS, OWN, TO_AUTO, TO_AUTO, TO_AUTO, OWN],
+  [KEYS, OWN, KEYS, OWN, TO_AUTO, TO_AUTO, TO_AUTO, OWN],
+  [KEYS, KEYS, OWN, OWN, TO_AUTO, TO_AUTO, TO_AUTO, OWN],
+  [OWN, OWN, OWN, OWN, TO_AUTO, TO_AUTO, TO_AUTO, OWN],
   [TO_SHAMIR, TO_SHAMIR, TO_SHAMIR, TO_SHAMIR, 'yes', TO_OTHER, 'yes', 'yes'],
   [TO_SHAMIR, TO_SHAMIR, TO_SHAMIR, TO_SHAMIR, TO_OTHER, 'yes', 'yes', 'yes'],
   [TO_SHAMIR, TO_SHAMIR, TO_SHAMIR, TO_SHAMIR, 'yes', 'yes', 'yes', 'yes'],
-  ['yes', 'yes', 'yes', 'yes', 'yes', 'yes', 'yes', 'yes'],
+  [OWN, OWN, OWN, OWN, 'yes', 'yes', 'yes', 'yes'],
 ];
 
 test('all pairs of products and versions', () => {
@@ -108,4 +108,34 @@ function wordsFor(backup: Side, servers: Side): string {
 test('an early Vault that unseals itself calls its seal shamir, which refuses nothing', () => {
   const servers = serverSideOf({ product: 'vault' }, { type: 'shamir', hasRecoveryKeys: true });
   expect(answer({ product: 'vault', sealType: 'transit' }, servers)).toBe('yes');
+});
+
+test('the steps have a restart after each forced restore, and after one of another cluster', () => {
+  const stepsOf = (backup: Side, servers: Side, isForced: boolean) => {
+    const fit = fitOf(backup, servers, { isForced });
+    return fit.fits ? fit.steps : undefined;
+  };
+  for (const backup of SEALS)
+    for (const servers of SEALS) expect(stepsOf(backup, servers, true)).toContain('Restart');
+  expect(stepsOf({ clusterId: 'a' }, { clusterId: 'b' }, false)).toEqual(['Restart']);
+  expect(stepsOf({ clusterId: 'a' }, { clusterId: 'a' }, false)).toEqual([]);
+});
+
+test('force that is needed for the seal also names the version that it waives', () => {
+  const backup: Side = { product: 'vault', version: '2.0.1', sealType: 'shamir', clusterId: 'a' };
+  const servers: Side = { product: 'vault', version: '1.19.0', sealType: 'shamir', clusterId: 'b' };
+  const fit = fitOf(backup, servers, { isForced: true });
+  expect(describeWaived(fit.fits ? fit.waived : [], { backup, servers, force: '--force' })).toEqual([
+    'The backup was made by Vault 2.0.1, but the cluster runs 1.19.0.',
+    'The backup has a Shamir seal with other unseal keys than the servers.',
+    'The servers do not check that their seal opens the backup.',
+  ]);
+});
+
+test('a backup from before a rekey needs force, and one with the seal of an old Vault goes into no OpenBao', () => {
+  const own = { sealType: 'shamir', shares: '3/5', clusterId: 'a' };
+  expect(answer({ ...own, isFromBeforeRekey: true }, own)).toBe(KEYS);
+  const legacy = { ...own, product: 'vault', hasLegacySeal: true } as const;
+  expect(answer(legacy, { ...own, product: 'openbao' })).toBe('LegacySeal');
+  expect(answer(legacy, { ...own, product: 'vault' })).toBe(OWN);
 });

@@ -18,6 +18,10 @@ export interface Side {
 export interface BackupSide extends Side {
   readonly sealKeyId?: string | undefined;
   readonly rootSealKeyId?: string | undefined;
+  /** Whether its unseal keys are shares of the root key itself, as Vault made them before 1.3. */
+  readonly hasLegacySeal?: boolean | undefined;
+  /** Set if it is known to have other unseal keys than the servers, although it is of their cluster. */
+  readonly isFromBeforeRekey?: boolean | undefined;
 }
 
 /** Servers, with all their seal keys. */
@@ -30,18 +34,19 @@ export type Misfit =
   | 'OpenBaoIntoVault'
   | 'VaultIntoOpenBao'
   | 'NewerVersion'
+  | 'LegacySeal'
   | 'OtherSealType'
   | 'OtherUnsealKeys'
   | 'SealKeyMissing'
   | 'RootKeyMissing';
 
-/** No, because; or yes, with what a person has to do on each server afterwards, in this order. */
+/** No, because; or yes, with all that force has waived, and what a person has to do on each server afterwards, in this order. */
 export type Fit =
   | { readonly fits: false; readonly reason: Misfit }
-  | { readonly fits: true; readonly steps: readonly RestoreStep[] };
+  | { readonly fits: true; readonly waived: readonly Misfit[]; readonly steps: readonly RestoreStep[] };
 
-/** The servers accept both without an error. Vault then has no secrets engine, and OpenBao stays sealed at its next start. */
-const NEVER_WAIVED: readonly Misfit[] = ['OpenBaoIntoVault', 'RootKeyMissing'];
+/** The servers accept these without an error. Vault then has no secrets engine, and OpenBao stays sealed at its next start. */
+const NEVER_WAIVED: readonly Misfit[] = ['OpenBaoIntoVault', 'LegacySeal', 'RootKeyMissing'];
 
 const SHAMIR = 'shamir';
 
@@ -62,13 +67,15 @@ export function fitOf(
   servers: ServerSide,
   { isForced }: { readonly isForced: boolean },
 ): Fit {
-  const reason = [
+  const misfits = [
+    backup.hasLegacySeal === true && servers.product === 'openbao' ? 'LegacySeal' : undefined,
     programMisfit(backup, servers),
     sealMisfit(backup, servers),
     keyMisfit(backup, servers),
-  ].find((found) => found !== undefined && (!isForced || NEVER_WAIVED.includes(found)));
+  ].filter((found): found is Misfit => found !== undefined);
+  const reason = misfits.find((found) => !isForced || NEVER_WAIVED.includes(found));
   if (reason !== undefined) return { fits: false, reason };
-  return { fits: true, steps: isForced ? stepsAfter(backup, servers) : [] };
+  return { fits: true, waived: misfits, steps: stepsAfter(backup, servers, isForced) };
 }
 
 /** No server refuses the data of another product or of a newer version. The versions of OpenBao and Vault are not comparable. */
@@ -81,15 +88,19 @@ function programMisfit(backup: Side, servers: Side): Misfit | undefined {
     : undefined;
 }
 
-function sealMisfit(backup: Side, servers: Side): Misfit | undefined {
+function sealMisfit(backup: BackupSide, servers: Side): Misfit | undefined {
   if (hasOtherSealType(backup, servers)) return 'OtherSealType';
-  const hasOtherKeys = differ(backup.clusterId, servers.clusterId) || differ(backup.shares, servers.shares);
+  const hasOtherKeys =
+    backup.isFromBeforeRekey === true ||
+    differ(backup.clusterId, servers.clusterId) ||
+    differ(backup.shares, servers.shares);
   return backup.sealType === SHAMIR && servers.sealType === SHAMIR && hasOtherKeys
     ? 'OtherUnsealKeys'
     : undefined;
 }
 
-function hasOtherSealType({ sealType: one }: Side, { sealType: other }: Side): boolean {
+/** Whether it is certain that the two have seals of different types. */
+export function hasOtherSealType({ sealType: one }: Side, { sealType: other }: Side): boolean {
   if (one === undefined || other === undefined || one === other) return false;
   return [one, other].includes(SHAMIR) || (BUILT_IN.has(one) && BUILT_IN.has(other));
 }
@@ -103,16 +114,21 @@ function keyMisfit({ sealKeyId, rootSealKeyId }: BackupSide, { sealKeyIds }: Ser
   return lacks(rootSealKeyId) ? 'RootKeyMissing' : undefined;
 }
 
-/** A server keeps the type of its seal and the number of shares in memory, and refuses the right keys until it restarts. */
-function stepsAfter(backup: Side, servers: Side): RestoreStep[] {
-  if (!hasOtherSealType(backup, servers)) {
-    if (backup.sealType !== SHAMIR || servers.sealType !== SHAMIR) return [];
-    return backup.shares !== undefined && backup.shares === servers.shares
-      ? ['Unseal']
-      : ['Restart', 'Unseal'];
-  }
+/**
+ * A server keeps its seal, its keys and the name of its cluster in memory. Until it restarts it may refuse the right keys, or stay
+ * unsealed with data that its keys do not open. So these steps always have a restart, as a sandbox does.
+ */
+function stepsAfter(backup: Side, servers: Side, isForced: boolean): RestoreStep[] {
+  if (!isForced) return differ(backup.clusterId, servers.clusterId) ? ['Restart'] : [];
+  if (!hasOtherSealType(backup, servers))
+    return [backup.sealType, servers.sealType].includes(SHAMIR) ? ['Restart', 'Unseal'] : ['Restart'];
   if (backup.sealType === SHAMIR) return ['Restart', 'Migrate'];
   return servers.sealType === SHAMIR ? ['AddSeal', 'Restart'] : ['AddDisabledSeal', 'Restart', 'Migrate'];
+}
+
+/** Whether the servers stay sealed until a person has done these steps. A restart alone can wait until they serve. */
+export function needsUnsealing(steps: readonly RestoreStep[]): boolean {
+  return steps.some((step) => step !== 'Restart');
 }
 
 /** Servers, by what the active one reports. It cannot be asked for its seal keys. */

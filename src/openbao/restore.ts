@@ -234,7 +234,7 @@ const SHAMIR_FIX = words`The backup has a Shamir seal with other unseal keys tha
 const FIXES: readonly [RegExp, string][] = [
   [
     OTHER_SEAL,
-    'The snapshot was taken under another seal key. Configure that key on the servers first. Do not use --force: it replaces the data, and a server without the key stays sealed.',
+    'The snapshot was taken under another seal key. Configure that key on the servers first. Do not use --force without it: that replaces the data, and a server without the key stays sealed. If the servers were migrated from that seal, add --force, and follow the steps that are shown then.',
   ],
   [
     /i\/o timeout/i,

@@ -17,8 +17,8 @@ export interface RestoreWait {
   readonly waited?: number;
   /** Gets a log line whenever the state of a server changes. */
   readonly progress?: (line: string) => void;
-  /** What a person has to do before the servers can come back, if that is known. */
-  readonly steps?: { readonly text: Words; readonly needsRestart: boolean } | undefined;
+  /** What a person has to do before the servers can come back, if that is known. It has a restart. */
+  readonly steps?: Words | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -124,7 +124,7 @@ function observe(
 ): Promise<{ states: ServerState[]; markerState: MarkerState | undefined }> {
   return withNodes(cluster, async (nodes) => {
     const states = (await Promise.all(nodes.map((node) => readState(node, signal)))).map((state) =>
-      withCommand(state, steps?.needsRestart),
+      withCommand(state, steps !== undefined),
     );
     const leader = nodes[states.findIndex(({ role }) => role === 'active')];
     if (marker === undefined) return { states, markerState: undefined };
@@ -133,7 +133,7 @@ function observe(
 }
 
 /** The state of a server; with the command for one that must be unsealed manually. */
-function withCommand(state: ServerState, needsRestart = false): ServerState {
+function withCommand(state: ServerState, needsRestart: boolean): ServerState {
   if (!needsUnsealKeys(state)) return state;
   const migration = state.seal?.migration;
   const [url = ''] = state.address.split(' ');
@@ -178,7 +178,7 @@ function unsettled(
   const isSealed = states.some(({ role, failure }) => role === 'sealed' || failure?.code === 'server-sealed');
   return new Failure(code, message, {
     reason: isSealed ? STILL_SEALED : undefined,
-    hint: (missing === OLD_DATA ? undefined : steps?.text) ?? nextStep(states, missing),
+    hint: (missing === OLD_DATA ? undefined : steps) ?? nextStep(states, missing),
   });
 }
 

@@ -14,7 +14,7 @@ import { rewriteBackup, type BackupSetup } from './rewrite-backup.ts';
 import { sealStanzas, type Seal } from './seal-configuration.ts';
 import { startServer, waitUntilActive, waitUntilStored, type Server } from './server.ts';
 import { unpackBackup, type UnpackedBackup } from './unpack-backup.ts';
-import { unsealWith } from './unseal.ts';
+import { requireKnownSeal, unsealWith } from './unseal.ts';
 import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
 import { keyHint } from './wrong-key.ts';
 
@@ -181,6 +181,7 @@ async function loadWithShamir(
   // A server keeps its number of shares in memory, and refuses those of the backup until it restarts.
   const server = await restart(initialId);
   const stored = migrated === undefined ? storedRootKeyIn(sent.setup.coreEntries) : undefined;
+  if (migrated === undefined) requireKnownSeal(await server.node.health(signal), stored);
   const keys = await unsealWith(server.node, given, stored, signal);
   const clusterId = await waitUntilActive(server, initialId, signal, { maker: input.maker });
   return {

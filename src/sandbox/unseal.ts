@@ -1,6 +1,7 @@
 import { fittingKeys, keysDoNotOpen, type UnsealKeys } from '../api/unseal-keys.ts';
-import { asFailure } from '../base/failure.ts';
-import type { OpenBaoNode } from '../openbao/node.ts';
+import { describeMisfit } from '../archive/describe-fit.ts';
+import { asFailure, Failure } from '../base/failure.ts';
+import type { Health, OpenBaoNode } from '../openbao/node.ts';
 import { combineShares, keySets } from '../reader/shamir.ts';
 
 /** Sets of keys that are tried on a server at most. This covers 4 of 17 keys, or 5 of 15. */
@@ -28,6 +29,17 @@ export async function unsealWith(
     }
   }
   throw keysDoNotOpen(given);
+}
+
+/**
+ * OpenBao would call the right keys of such a backup wrong.
+ * @param stored as for {@link unsealWith}
+ * @throws {Failure} `rehearsal-failed`
+ */
+export function requireKnownSeal({ product }: Pick<Health, 'product'>, stored: Buffer | undefined): void {
+  if (stored !== undefined || product === 'vault') return;
+  const { message, hint } = describeMisfit('LegacySeal', { backup: {}, servers: {}, force: '' });
+  throw new Failure('rehearsal-failed', message, { hint: `A sandbox of Vault opens it. ${hint}` });
 }
 
 async function setsToTry(

@@ -17,7 +17,7 @@ import { isReplaced, type Servers } from './members.ts';
  * and a Shamir seal (OpenBao 2.4.0 and 2.6.2):
  * - After a backup of the cluster itself all servers stay unsealed. From 2.5 on, standbys keep the old policies and mounts until they
  *   restart, and then have to be unsealed.
- * - After one of another cluster all are sealed, and take only the unseal keys of that one. With as many shares, none has to restart.
+ * - After one of another cluster all are sealed, and take only the unseal keys of that one.
  */
 export const EXTERNAL: Servers = {
   givesLogin: false,
@@ -56,6 +56,7 @@ export const EXTERNAL: Servers = {
     return {
       isVerified,
       hasAccess: true,
+      external: { product: ctx.cluster.status?.product },
       userTask: restartTask(ctx, await ctx.openbao.readStates()),
     };
   },
@@ -86,7 +87,7 @@ async function atLeader<T>(
   return withLeader(await openbao.access(), { timeout: 0, signal }, work);
 }
 
-/** Asks for the steps of a forced restore, if unsealing is not enough. Before its restart, a server may not even report being sealed. */
+/** Asks for the steps of a forced restore. Before its restart, a server may not even report being sealed. */
 function stepsTask(ctx: RestoreReadContext, states: readonly ServerState[]): string | undefined {
   const { steps = [], sealType } = ctx.restore.status ?? {};
   const waiting = states.filter(({ role }) => role === 'sealed' || role === 'unknown');

@@ -1,11 +1,16 @@
 import { command } from '../../advice/actions.ts';
-import { describeMisfit } from '../../archive/describe-fit.ts';
+import { withoutStop } from '../../base/failure.ts';
+import { describeMisfit, describeWaived, type FitSubject } from '../../archive/describe-fit.ts';
 import { fitOf, type BackupSide, type Fit, type Misfit } from '../../archive/fit.ts';
 import type { Observed } from './observed.ts';
 
 function backupIn({ job }: Observed): BackupSide {
   const verified = job?.outcome?.report?.verified;
   return { ...verified, version: verified?.openbaoVersion };
+}
+
+function subjectOf(seen: Observed): FitSubject {
+  return { backup: backupIn(seen), servers: seen.servers ?? {}, force: 'force: true' };
 }
 
 /** Whether the verified backup fits the cluster. */
@@ -20,12 +25,15 @@ export function whyUnfit(seen: Observed): string | undefined {
     return `the Secret with the seal key of OpenBaoCluster ${cluster} is gone or empty. Restart no member, and put the key back first`;
   const fit = fitIn(seen);
   if (fit.fits) return undefined;
-  const { message, hint } = describeMisfit(fit.reason, {
-    backup: backupIn(seen),
-    servers,
-    force: 'force: true',
-  });
+  const { message, hint } = describeMisfit(fit.reason, subjectOf(seen));
   return whyKeyIsMissing(fit.reason, seen) ?? `the backup ${message}. ${hint}`;
+}
+
+/** All that `force` gives up, as the continuation of a message. */
+export function waivedIn(seen: Observed): string {
+  const fit = fitIn(seen);
+  if (!fit.fits || seen.wanted?.force !== true) return '';
+  return `, and the restore is forced. ${withoutStop(describeWaived(fit.waived, subjectOf(seen)).join(' '))}`;
 }
 
 /** The operator knows where the keys of its members are. */

@@ -63,6 +63,7 @@ export const MEMBERS: Servers = {
 
   observe: async (ctx, marker) => ({
     isVerified: await isReplaced(ctx, marker),
+    rotatesAgain: ctx.cluster.status?.sealKeyRotation?.phase === 'AwaitingRestore',
     ...(await nextRestart(ctx)),
   }),
 

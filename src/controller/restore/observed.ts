@@ -50,6 +50,10 @@ export interface Observed {
   readonly created?: RestoreStatus['job'];
   /** Whether the marker in the old data is gone. */
   readonly isVerified?: boolean;
+  /** Set once external servers serve the restored data. The operator does not restart them. */
+  readonly external?: Pick<ServerSide, 'product'>;
+  /** Whether the restored data has a retired seal key, which the cluster's own reconcile replaces. */
+  readonly rotatesAgain?: boolean;
   /** The next member to restart. */
   readonly restart?: Member | undefined;
   /** Why that member cannot restart. */

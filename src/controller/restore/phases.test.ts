@@ -192,8 +192,8 @@ test('force does not skip the check of the root key, which OpenBao would not not
   expect(next('Preparing', { ...seen, servers: { sealKeyIds: [] } })).toMatch(
     /^Failed: the Secret .* is gone or empty/,
   );
-  expect(next('Preparing', { ...seen, servers: { sealKeyIds: ['k2'] } })).toBe(
-    'Preparing: a.snap is verified',
+  expect(next('Preparing', { ...seen, servers: { sealKeyIds: ['k2'] } })).toMatch(
+    /^Preparing: a\.snap is verified, and the restore is forced\. The backup needs seal key k1, but the servers have k2/,
   );
 });
 

@@ -2,9 +2,9 @@ import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
 import { sentence, withoutStop } from '../../base/failure.ts';
 import type { Outcome } from '../../health/job-outcome.ts';
 import type { Phase } from '../../model/restores.ts';
-import { adminTokenHint } from '../openbao/admin-token.ts';
+import { completedMessage } from './completed-message.ts';
 import { whyRefused } from './doubts.ts';
-import { fitIn, whyUnfit } from './fit.ts';
+import { fitIn, waivedIn, whyUnfit } from './fit.ts';
 import type { Observed, Purpose } from './observed.ts';
 
 /**
@@ -34,7 +34,14 @@ interface Row {
     seen: Observed,
   ) => Pick<
     RestoreStatus,
-    keyof VerifiedBackup | 'snapshot' | 'job' | 'waitingForUser' | 'warning' | 'failureCode' | 'refusal'
+    | keyof VerifiedBackup
+    | 'keys'
+    | 'snapshot'
+    | 'job'
+    | 'waitingForUser'
+    | 'warning'
+    | 'failureCode'
+    | 'refusal'
   >;
 }
 
@@ -233,7 +240,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     },
     {
       when: ({ due }) => due === 'check',
-      message: (seen) => `${reportOf(seen)?.verified?.key ?? ''} is verified`,
+      message: (seen) => `${reportOf(seen)?.verified?.key ?? ''} is verified${waivedIn(seen)}`,
       keep: verifiedBackup,
     },
     {
@@ -260,7 +267,12 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
   // One Job replaces the data, once.
   Restoring: [
     ...UNTIL_THE_RUN_ENDS,
-    { when: always, next: 'Settling', message: () => 'waiting for all members to serve the restored data' },
+    {
+      when: always,
+      next: 'Settling',
+      message: () => 'waiting for all members to serve the restored data',
+      keep: (seen) => ({ keys: reportOf(seen)?.keys }),
+    },
   ],
 
   // Members come back and restart one by one. Some wait for the user.
@@ -321,9 +333,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     {
       when: (seen) => seen.isVerified === true || reportOf(seen)?.restored?.proven === true,
       next: 'Completed',
-      message: (seen) =>
-        `restored ${backupOf(seen)}. ${warningIn(seen)}Log in again: users, policies and tokens are now the ones from the backup` +
-        (seen.hasAccess === false ? noAccess(seen) : ''),
+      message: completedMessage,
     },
     {
       when: always,
@@ -337,12 +347,6 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     },
   ],
 };
-
-const warningIn = ({ restore: { status } }: Observed): string =>
-  status?.warning === undefined ? '' : `Warning: ${status.warning}. `;
-
-const noAccess = ({ restore, cluster = '' }: Observed): string =>
-  `. The operator can no longer log in. ${adminTokenHint({ namespace: restore.metadata.namespace, cluster })}`;
 
 /** The phase of a restore that has not ended. */
 export function phaseOf({ status }: Pick<OpenBaoRestore, 'status'>): keyof typeof PHASES {

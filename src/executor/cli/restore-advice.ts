@@ -1,4 +1,5 @@
 /** The commands that `restore` suggests: when it refuses `latest`, to undo it, and to go on. */
+import { changesAnyOf } from '../../api/key-changes.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
@@ -35,11 +36,14 @@ export function refuseLatest(doubts: readonly Doubt[]): Failure {
 /** The command that restores the backup of the replaced data. It names the servers, since the shell that it is pasted into may have the variables of others. */
 export function undoCommand(
   key: string,
-  { flags, settings }: CommandInput,
+  { flags, settings, options }: CommandInput,
+  { keys }: Pick<RestorePlan, 'keys'>,
   addresses: readonly string[],
 ): string {
   const repeated = flagWords({ ...flags, address: addresses.join() });
-  return ['backup-executor restore', shellWord(nameIn(settings, key)), ...repeated].join(' ');
+  // The servers then check a backup with the keys that came back.
+  const force = options.force === true && changesAnyOf(keys, 'UnsealKeys') ? ['--force'] : [];
+  return ['backup-executor restore', shellWord(nameIn(settings, key)), ...repeated, ...force].join(' ');
 }
 
 /** What to do after a restore. The flags are repeated only if they lead to the cluster's own store as it is now. */

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { parseJson } from '../../base/json.ts';
 import { decodeEntry, readBeginning } from '../../sandbox/core-entries.ts';
-import { manifestIn, sideOf, type BackupFacts, type SnapshotFacts } from '../../archive/facts.ts';
+import { sideOf, type BackupFacts, type SnapshotFacts } from '../../archive/facts.ts';
 import type { BackupSide } from '../../archive/fit.ts';
 import { sealKeyId } from '../../archive/seal.ts';
 import { KEYRING, STORED_ROOT_KEY } from '../../reader/keys.ts';
@@ -18,19 +18,37 @@ const OF_VAULT = 'core/cluster/local/name';
 /** Where a tar header has the time of its file, in octal seconds. */
 const TAR_TIME = [136, 147] as const;
 
+/** The root key under the newest encryption key, as OpenBao and as Vault store it. */
+export const ROOT_KEY_COPIES = [OF_OPENBAO, 'core/master'] as const;
+/** The combined unseal keys of a Shamir seal, under an encryption key. */
+export const UNSEAL_KEY = 'core/shamir-kek';
+/** The combined recovery keys, under the seal. */
+export const RECOVERY_KEY = 'core/recovery-key';
+/** The number and threshold of the recovery keys, not encrypted. */
+export const RECOVERY_CONFIG = 'core/recovery-config';
+/** The ID and name of the cluster, under an encryption key. */
+export const CLUSTER_INFO = 'core/cluster/local/info';
+
+const WANTED: ReadonlySet<string> = new Set([
+  SEAL,
+  STORED_ROOT_KEY,
+  KEYRING,
+  OF_VAULT,
+  ...ROOT_KEY_COPIES,
+  UNSEAL_KEY,
+  RECOVERY_KEY,
+  RECOVERY_CONFIG,
+  CLUSTER_INFO,
+]);
+
 const sealSchema = z.object({
   type: z.string().regex(/^[\w-]{1,40}$/),
   secret_shares: z.int().optional().catch(undefined),
   secret_threshold: z.int().optional().catch(undefined),
 });
 
-/** The keys in a snapshot, as they are encrypted there. */
-export interface StoredKeys {
-  /** Under the seal. Data of Vault 1.1 can lack it. */
-  readonly rootKey: Buffer | undefined;
-  /** Under the root key. */
-  readonly keyring: Buffer | undefined;
-}
+/** The entries of a snapshot that have its keys, by their names, as they are stored there. */
+export type CoreEntries = ReadonlyMap<string, Buffer>;
 
 /**
  * Reads from the beginning of a snapshot what a manifest would have: time, size, product, version and type of seal. No key is
@@ -45,10 +63,9 @@ export async function readSnapshotFacts(key: string, source: AsyncIterable<Buffe
 export async function readFactsAndKeys(
   key: string,
   source: AsyncIterable<Buffer>,
-): Promise<{ readonly facts: SnapshotFacts; readonly stored: StoredKeys }> {
+): Promise<{ readonly facts: SnapshotFacts; readonly stored: CoreEntries }> {
   const { head, chunks } = await peek(source);
-  const has = (name: string): boolean =>
-    [SEAL, STORED_ROOT_KEY, KEYRING, OF_OPENBAO, OF_VAULT].includes(name) || name.startsWith(VERSIONS);
+  const has = (name: string): boolean => WANTED.has(name) || name.startsWith(VERSIONS);
   const { found, stateBytes } = await readBeginning(chunks, { has });
   const values = new Map(found.flatMap(decodeEntry));
   const version = [...values.keys()]
@@ -66,7 +83,7 @@ export async function readFactsAndKeys(
     // The header has whole seconds, and what was deleted within that second is in the snapshot as deleted.
     finished: new Date(time.getTime() + 1_000),
   };
-  return { facts, stored: { rootKey: values.get(STORED_ROOT_KEY), keyring: values.get(KEYRING) } };
+  return { facts, stored: values };
 }
 
 /**
@@ -79,38 +96,54 @@ export async function readBackupSide(
   reader: SnapshotReader,
   signal: AbortSignal,
 ): Promise<BackupSide> {
-  const side = sideOf(facts);
-  if (manifestIn(facts) === undefined || (facts.product !== undefined && facts.seal.type !== 'shamir'))
-    return side;
-  const { product, sealType, shares } = sideOf(
-    await readSnapshotFacts(facts.key, await reader.read(facts.key, signal)),
-  );
-  // Data that OpenBao has taken over may still look like Vault's, so only the absence of such signs counts.
-  return {
-    ...side,
-    product: side.product ?? (product === 'openbao' ? product : undefined),
-    sealType: sealType ?? side.sealType,
+  if (facts.product !== undefined && facts.seal.type !== 'shamir') return sideOf(facts);
+  return (await readSideAndKeys(facts, reader, signal)).side;
+}
+
+/** As {@link readBackupSide}, with the keys of the snapshot. It always reads its beginning. */
+export async function readSideAndKeys(
+  facts: BackupFacts,
+  reader: SnapshotReader,
+  signal: AbortSignal,
+): Promise<{ readonly side: BackupSide; readonly stored: CoreEntries }> {
+  const { facts: own, stored } = await readFactsAndKeys(facts.key, await reader.read(facts.key, signal));
+  const known = sideOf(facts);
+  const { product, sealType, shares } = sideOf(own);
+  const hasLegacySeal = sealType === 'shamir' && stored.has(KEYRING) && !stored.has(STORED_ROOT_KEY);
+  const side = {
+    ...known,
+    // Data that OpenBao has taken over may still look like Vault's, so only the absence of such signs counts.
+    product: known.product ?? (product === 'openbao' ? product : undefined),
+    sealType: sealType ?? known.sealType,
     shares,
+    ...(hasLegacySeal && { hasLegacySeal }),
   };
+  return { side, stored };
 }
 
 /** Undefined without any sign, as in a snapshot of Vault before 1.9. */
-function productOf(
-  values: ReadonlyMap<string, Buffer>,
-  version: string | undefined,
-): SnapshotFacts['product'] {
+function productOf(values: CoreEntries, version: string | undefined): SnapshotFacts['product'] {
   if (values.has(OF_OPENBAO)) return 'openbao';
   if (values.has(OF_VAULT)) return 'vault';
   if (version === undefined) return undefined;
   return version.startsWith('1.') ? 'vault' : 'openbao';
 }
 
-function sealIn(values: ReadonlyMap<string, Buffer>): Pick<SnapshotFacts, 'seal' | 'shares'> {
-  const seal = sealSchema.safeParse(parseJson(values.get(SEAL)?.toString() ?? '')).data;
-  const rootKeyId = sealKeyId(values.get(STORED_ROOT_KEY) ?? Buffer.alloc(0));
-  const { type = 'unknown', secret_shares: count, secret_threshold: threshold } = seal ?? {};
+function sealIn(entries: CoreEntries): Pick<SnapshotFacts, 'seal' | 'shares'> {
+  const { type, shares } = sealConfigIn(entries, SEAL);
+  const rootKeyId = sealKeyId(entries.get(STORED_ROOT_KEY) ?? Buffer.alloc(0));
   return {
     seal: { type, ...(rootKeyId !== undefined && { rootKeyId }) },
-    ...(type === 'shamir' && count && threshold ? { shares: `${threshold}/${count}` } : {}),
+    ...(type === 'shamir' && shares !== undefined && { shares }),
   };
+}
+
+/** The type of a seal, and its threshold and number of keys as in `3/5`, from the entry with that name. */
+export function sealConfigIn(
+  entries: CoreEntries,
+  name: string,
+): { readonly type: string; readonly shares: string | undefined } {
+  const config = sealSchema.safeParse(parseJson(entries.get(name)?.toString() ?? '')).data;
+  const { type = 'unknown', secret_shares: count, secret_threshold: threshold } = config ?? {};
+  return { type, shares: count && threshold ? `${threshold}/${count}` : undefined };
 }

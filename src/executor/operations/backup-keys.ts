@@ -3,7 +3,7 @@ import { requireFacts, type BackupFacts } from '../../archive/facts.ts';
 import { keysDoNotOpen, type UnsealKeys } from '../../api/unseal-keys.ts';
 import { asFailure } from '../../base/failure.ts';
 import { UnknownLayout } from '../../reader/failures.ts';
-import { decryptRootKey, opensKeyring, type Keys } from '../../reader/keys.ts';
+import { decryptRootKey, KEYRING, opensKeyring, STORED_ROOT_KEY, type Keys } from '../../reader/keys.ts';
 import { storedRootKeyIn } from '../../sandbox/core-entries.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
 import { staticKeysOf } from '../../sandbox/static-keys.ts';
@@ -59,8 +59,9 @@ export class KeyFinder {
     if (seal?.type === 'static' && disabled === undefined) return staticKeys(settings);
     const { facts, reader } = backup;
     const { signal } = this.#input;
-    const { rootKey, keyring } =
+    const stored =
       settings.stored ?? (await readFactsAndKeys(facts.key, await reader.read(facts.key, signal))).stored;
+    const [rootKey, keyring] = [stored.get(STORED_ROOT_KEY), stored.get(KEYRING)];
     if (rootKey === undefined || keyring === undefined)
       throw new UnknownLayout('has no stored root key or no keyring where they are expected');
     if (unsealKeys !== undefined)

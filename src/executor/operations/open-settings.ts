@@ -3,7 +3,7 @@ import type { BackupFacts } from '../../archive/facts.ts';
 import { asFailure } from '../../base/failure.ts';
 import { words } from '../../base/words.ts';
 import type { SandboxInput } from '../../sandbox/sandbox.ts';
-import type { StoredKeys } from '../inspect/snapshot-facts.ts';
+import type { CoreEntries } from '../inspect/snapshot-facts.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 
 /** The seal or the unseal keys of one backup. */
@@ -11,7 +11,7 @@ export interface SealSettings extends Pick<SandboxInput, 'seal' | 'unsealKeys' |
   /** How many unseal keys a backup with a Shamir seal needs. */
   readonly threshold?: number | undefined;
   /** Present if the beginning of the backup was read for that threshold. */
-  readonly stored?: StoredKeys | undefined;
+  readonly stored?: CoreEntries | undefined;
   /** A disabled seal of the same type, which is tried if `seal` does not open the backup. */
   readonly disabled?: Pick<SandboxInput, 'seal' | 'env'> | undefined;
 }

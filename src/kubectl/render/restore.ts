@@ -11,6 +11,10 @@ import { warningsAbout } from '../state/candidates.ts';
 import { isOfOtherCluster, type SelectedBackup } from '../state/choose-backup.ts';
 import { ageOf } from '../../base/age.ts';
 
+/** Only the restore itself reads the keys of both sides. It is never forced, so the servers refuse a backup with other unseal keys. */
+const KEYS =
+  'if recovery keys, the root key or the encryption key were changed after the backup, the earlier ones come back. The result names them';
+
 /** Describes what a restore will do, before the user confirms it. */
 export function describeRestore(
   cluster: Stored<OpenBaoCluster>,
@@ -34,6 +38,7 @@ export function describeRestore(
       : [wrap(`as it was before ${source.asOf}`, 10, 'Bucket')]),
     ...describeWait(cluster),
     wrap(`everything written since ${since ?? 'that backup'}`, 10, 'Lost'),
+    wrap(KEYS, 10, 'Keys'),
     wrap(
       hasBackups
         ? 'the present data is backed up first: restore that backup to return to it'

@@ -3,13 +3,13 @@ import type { Settings } from '../../../api/settings.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
 import { joinWords, note, sentences, toned, warning, words, type Words } from '../../../base/words.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
-import { DEFAULT_SNAPSHOT_LIMITS, type SnapshotLimits } from '../../../openbao/snapshot.ts';
 import { shortId } from '../../../archive/short-id.ts';
 import { kindOf } from '../../config/backup-kind.ts';
 import { locationOf, openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
+import { snapshotLimits } from '../../config/snapshot-limits.ts';
 import type { GivenFlags } from '../../config/settings.ts';
 import { runMaintenance, type MaintenanceResult } from '../../maintenance/maintenance.ts';
 import { makeBackup, type BackupResult } from '../../operations/backup/backup.ts';
@@ -74,7 +74,7 @@ export const backupCommand: Command = {
     credentials();
     await using repository = await openRepository(settings);
     const { origin, acceptedBackup: accepted } = settings;
-    const limits = limitsOf(settings);
+    const limits = snapshotLimits(settings);
     const made = await makeBackup({
       cluster,
       credentials,
@@ -131,17 +131,6 @@ function alarmsOf(
 function rootKeyNote({ manifest }: BackupResult): Words | undefined {
   const failure = rootKeyFailure(manifest);
   return failure && sentences(failure.words, failure.hintWords);
-}
-
-function limitsOf(settings: Settings): SnapshotLimits {
-  const standard = DEFAULT_SNAPSHOT_LIMITS;
-  return {
-    ...standard,
-    budget: settings.timeBudget ?? standard.budget,
-    healthSilence: settings.healthSilence ?? standard.healthSilence,
-    stall: settings.stall ?? standard.stall,
-    floorRate: settings.minRate ?? standard.floorRate,
-  };
 }
 
 function dataOf(

@@ -1,18 +1,18 @@
 import { toleratedWarning } from '../../../archive/archive.ts';
 import process from 'node:process';
+import { describeKeyChanges } from '../../../api/key-changes.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { confirm, type Question } from '../../../base/prompt.ts';
 import { parseDuration } from '../../../base/units.ts';
-import { flag, joinWords, note, sentences, toned, warning, words, type Words } from '../../../base/words.ts';
-import { DEFAULT_SNAPSHOT_LIMITS } from '../../../openbao/snapshot.ts';
-import type { RestoredCluster } from '../../../openbao/wait-until-restored.ts';
+import { flag, joinWords, note, sentences, warning, words, type Words } from '../../../base/words.ts';
 import { parseObjectKey } from '../../../archive/keys.ts';
 import { hasStore, openRepository } from '../../config/repository.ts';
 import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
 import { missingSetting } from '../../config/settings.ts';
-import { readBackupSide } from '../../inspect/snapshot-facts.ts';
+import { snapshotLimits } from '../../config/snapshot-limits.ts';
+import { readSideAndKeys } from '../../inspect/snapshot-facts.ts';
 import { makeBackup } from '../../operations/backup/backup.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
@@ -28,6 +28,7 @@ import {
 import { restoreAndRecord, type Tracking } from '../../operations/restore/track.ts';
 import { nextSteps, refuseLatest, undoCommand } from '../restore-advice.ts';
 import { obtainConsent } from '../restore-consent.ts';
+import { restoredResult } from '../restore-result.ts';
 import { cloneWarning, describePlan, type RestorePlan } from '../../operations/restore/plan.ts';
 import {
   planRestore,
@@ -92,7 +93,7 @@ export const restoreCommand: Command = {
     const cluster = clusterAccess(settings, { env, log, needsAddress: true });
     const credentials = () => loginCredentials(settings, env);
     // Fail early if credentials are missing.
-    credentials();
+    const { kind } = credentials();
     const timeout = timeoutOf(options.wait);
     const [force, stated] = [options.force === true, statedBy(settings)];
     const use: Parameters<typeof withBackup>[1] = async (backup, repository, source) => {
@@ -105,7 +106,9 @@ export const restoreCommand: Command = {
         repository,
         backup,
         facts,
-        side: await readBackupSide(facts, repository, signal),
+        ...(await readSideAndKeys(facts, repository, signal)),
+        limits: snapshotLimits(settings),
+        logsInOnce: kind === 'approle' && options.dryRun !== true && !process.stdin.isTTY,
         force,
         timeout,
         log,
@@ -114,24 +117,7 @@ export const restoreCommand: Command = {
       };
       const plan = await planRestore(restore);
       if (options.dryRun === true) return await dryRun(input, restore, plan);
-      if (process.stdin.isTTY) {
-        await requirePermission(restore);
-        log(words`\n${describePlan(plan, undoOf(input), input.now())}`);
-      }
-      for (const line of warningsOf(plan, restore)) log(line);
-      const preRestoreBackup = process.stdin.isTTY
-        ? await askAndBackUp(input, restore, destination)
-        : undefined;
-      const undo = preRestoreBackup && undoCommand(preRestoreBackup, input, cluster.addresses);
-      const tracking = {
-        ...stated,
-        repository: stated.isTest ? undefined : destination,
-        now: input.now,
-        undo,
-      };
-      const { cluster: restored, hasTakenOver } = await restoreAndRecord(restore, plan, tracking);
-      const result = resultOf(plan, restored, preRestoreBackup, undo);
-      return { ...result, text: joinWords([result.text, ...nextSteps(input, plan, hasTakenOver)], '\n') };
+      return await replace(input, restore, plan, { ...stated, destination });
     };
     return await withBackup(input, use, {
       refusal: refuseLatest,
@@ -140,6 +126,37 @@ export const restoreCommand: Command = {
     });
   },
 };
+
+/** Shows the plan, asks on a terminal, and restores. */
+async function replace(
+  input: CommandInput,
+  restore: RestoreInput,
+  plan: RestorePlan,
+  { destination, ...stated }: ReturnType<typeof statedBy> & { readonly destination: Repository | undefined },
+): Promise<CommandResult> {
+  const { log, now } = input;
+  const isShown = process.stdin.isTTY;
+  if (isShown) {
+    await requirePermission(restore);
+    log(words`\n${describePlan(plan, undoOf(input), now())}`);
+  } else {
+    for (const line of plan.waived.lines) log(warning(`--force: ${line}`));
+    for (const line of describeKeyChanges(plan.keys)) log(note(line));
+  }
+  for (const line of warningsOf(plan, restore)) log(line);
+  const preRestoreBackup = isShown ? await askAndBackUp(input, restore, destination) : undefined;
+  const undo = preRestoreBackup && undoCommand(preRestoreBackup, input, plan, restore.cluster.addresses);
+  const tracking = { ...stated, repository: stated.isTest ? undefined : destination, now, undo };
+  try {
+    const { cluster, hasTakenOver } = await restoreAndRecord(restore, plan, tracking);
+    const result = restoredResult(plan, cluster, { preRestoreBackup, undo });
+    return { ...result, text: joinWords([result.text, ...nextSteps(input, plan, hasTakenOver)], '\n') };
+  } catch (error) {
+    const failure = asFailure(error);
+    if (failure.code !== 'restore-unsettled') throw error;
+    return { data: { keys: plan.keys }, text: '', failure };
+  }
+}
 
 /** The `--wait` of kubectl openbao takes no value, so a backup may follow it by mistake. */
 function timeoutOf(wait: string | boolean | undefined): number {
@@ -198,16 +215,19 @@ function undoOf({ options, settings }: CommandInput): string {
 
 async function dryRun(input: CommandInput, restore: RestoreInput, plan: RestorePlan): Promise<CommandResult> {
   await requirePermission(restore);
-  const { backup, archive, target } = plan;
+  const { backup, archive, target, waived, keys } = plan;
+  const checked = restore.force
+    ? 'The backup is complete, and --force waives the checks that are listed above.'
+    : 'The backup has passed the checks, but OpenBao checks the seal key only when it receives the backup.';
   const verified = { key: backup.key, sealKeyId: archive.sealKeyId, rootSealKeyId: rootSealKeyOf(archive) };
   return {
-    data: { dryRun: true, verified, target, steps: plan.steps.kinds },
+    data: { dryRun: true, verified, target, waived: waived.kinds, keys, steps: plan.steps.kinds },
     text: joinWords(
       [
         describePlan(plan, undoOf(input), input.now()),
         ...warningsOf(plan, restore),
         '',
-        'Dry run: nothing was restored. The backup has passed the checks, but OpenBao checks the seal key only when it receives the backup.',
+        `Dry run: nothing was restored. ${checked}`,
       ],
       '\n',
     ),
@@ -230,7 +250,6 @@ function askAndBackUp(
       origin: settings.origin,
       kind: 'pre-restore',
       stated: settings.test === true ? { isTest: true } : {},
-      limits: DEFAULT_SNAPSHOT_LIMITS,
       version,
       now,
     });
@@ -242,65 +261,4 @@ function askAndBackUp(
     log,
     signal,
   });
-}
-
-function resultOf(
-  { backup: { key }, archive }: RestorePlan,
-  cluster: RestoredCluster,
-  preRestoreBackup: string | undefined,
-  undo: string | undefined,
-): CommandResult {
-  const { clusterId, servers, verified: proven, standbysToRestart } = cluster;
-  const rootSealKeyId = rootSealKeyOf(archive);
-  const restored = {
-    key,
-    raftIndex: archive.raft.index,
-    clusterId,
-    servers,
-    proven,
-    standbysToRestart,
-    rootSealKeyId,
-    preRestoreBackup,
-  };
-  return {
-    data: { restored },
-    text: joinWords(
-      [
-        words`${toned('good', 'Restored:')} ${key}`,
-        ...describeServers(cluster),
-        ...(proven
-          ? []
-          : [
-              note(
-                'could not confirm that the cluster has the data of the backup; read a secret to check',
-                '  ',
-              ),
-            ]),
-        ...(rootSealKeyId === undefined
-          ? []
-          : [note(`every server needs seal key ${JSON.stringify(rootSealKeyId)} at its next start`, '  ')]),
-        ...(undo === undefined ? [] : [`  to undo: ${undo}`]),
-      ],
-      '\n',
-    ),
-  };
-}
-
-function describeServers({
-  clusterId,
-  servers,
-  standbysToRestart,
-  hasStandbyReads,
-}: RestoredCluster): string[] {
-  const unsealed = `  cluster ${clusterId}, ${servers} server(s) unsealed`;
-  const others = hasStandbyReads
-    ? ['  If the cluster has standbys that --address does not name, restart them.']
-    : [];
-  if (standbysToRestart.length === 0) return [`${unsealed} and up to date`, ...others];
-  return [
-    unsealed,
-    '  Restart these standbys now, one at a time. Until then they apply the policies and mounts from before the restore:',
-    ...standbysToRestart.map((address) => `    ${address}`),
-    ...others,
-  ];
 }

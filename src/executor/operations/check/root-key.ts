@@ -1,3 +1,4 @@
+import { rotateRootCommand } from '../../../api/key-changes.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { BackupManifest } from '../../../archive/manifest.ts';
 
@@ -23,10 +24,16 @@ export function rootKeyWarning(archive: SealKeys): string | undefined {
 }
 
 /** The same warning for the latest backup, with what ends it for the next ones. */
-export function rootKeyFailure({ seal }: Pick<BackupManifest, 'seal'>): Failure | undefined {
+export function rootKeyFailure({
+  seal,
+  product,
+}: Pick<BackupManifest, 'seal' | 'product'>): Failure | undefined {
   const warning = rootKeyWarning({ sealKeyId: seal.keyId, rootKeyId: seal.rootKeyId });
   if (warning === undefined) return undefined;
   return new Failure('config', warning, {
-    hint: 'A restart of the active server encrypts the root key with the current seal key. Keep the earlier one until the backups from before that are gone.',
+    // A restart does that only on servers that have recovery keys.
+    hint:
+      'Keep the earlier seal key on the servers until this note is gone, and elsewhere until the backups from before that are gone. ' +
+      `To store a new root key under the current seal key: ${rotateRootCommand(product)}`,
   });
 }

@@ -1,11 +1,14 @@
+import { describeKeyChanges, type KeyChanges } from '../../../api/key-changes.ts';
+import { programName } from '../../../api/product.ts';
 import type { RestoreStep } from '../../../api/restore.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
 import type { VerifiedArchive } from '../../../archive/archive.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
+import type { Misfit } from '../../../archive/fit.ts';
 import { isOfOperator } from '../../../history/backup.ts';
 import { isFromElsewhere } from '../../../history/addresses.ts';
 import type { SelectedBackup } from '../../repository/select.ts';
-import { words, flag, type Words } from '../../../base/words.ts';
+import { words, flag, joinWords, paragraph, type Words } from '../../../base/words.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 
 /** The active server of the cluster whose data is replaced. */
@@ -20,11 +23,14 @@ export interface RestoreTarget {
 /** A restore that is ready to be sent: the backup is verified, and the server may take it. */
 export interface RestorePlan {
   readonly target: RestoreTarget;
-  /** What a person has to do on each server afterwards, and the same in words. */
+  /** The misfits that `--force` waives, and in words all that it gives up. */
+  readonly waived: { readonly kinds: readonly Misfit[]; readonly lines: readonly string[] };
+  readonly keys: KeyChanges;
+  /** What a person has to do on each server afterwards, and in words the same with the steps for the keys. */
   readonly steps: { readonly kinds: readonly RestoreStep[]; readonly lines: readonly string[] };
   readonly backup: SelectedBackup;
-  /** Stands in for a missing manifest. */
-  readonly facts?: BackupFacts | undefined;
+  /** Its manifest, or what stands in for that. */
+  readonly facts: BackupFacts;
   readonly archive: VerifiedArchive;
   /** Milliseconds that reading the backup took. */
   readonly readingTook: number;
@@ -34,26 +40,48 @@ export interface RestorePlan {
  * What a restore would do, to read before agreeing.
  * @param undo how to get the current data back
  */
-export function describePlan(
-  { target, steps, backup, facts, archive }: RestorePlan,
-  undo: string,
-  now: Date,
-): string {
-  const { key, manifest } = backup;
-  const size = `${formatBytes(archive.bytes)}, verified`;
-  const started = (manifest ?? facts)?.started;
-  const age = started && `made ${formatDuration(Math.max(0, now.getTime() - started.getTime()))} ago, `;
-  return [
+export function describePlan(plan: RestorePlan, undo: string, now: Date): Words {
+  const { target, waived, keys, steps, backup } = plan;
+  const ofKeys = describeKeyChanges(keys);
+  const lines = [
     'This replaces ALL data of the cluster: secrets, policies, auth methods, tokens.',
     '',
     `Server  ${target.address} (version ${target.version}, cluster ${target.clusterId ?? 'unknown'})`,
-    `Backup  ${key}`,
-    `        ${age ?? ''}${manifest?.kind ?? 'without a manifest'}, ${size}`,
-    ...(manifest?.source === undefined ? [] : [`        read from ${manifest.source.address}`]),
+    ...describeBackup(plan, now),
     `Lost    ${lossOf(target, backup)}`,
+    ...section('Keys', ofKeys.length === 0 ? ['stay as they are'] : ofKeys),
+    ...section('Forced', waived.lines),
     `Undo    ${undo}`,
     ...steps.lines.map((line, index) => `${index === 0 ? 'Then' : '    '}    ${index + 1}. ${line}`),
-  ].join('\n');
+  ];
+  return joinWords(lines, '\n');
+}
+
+function describeBackup({ backup: { key, manifest }, facts, archive }: RestorePlan, now: Date): string[] {
+  const age = formatDuration(Math.max(0, now.getTime() - facts.started.getTime()));
+  const origin = [
+    ...(facts.openbao.version === undefined
+      ? []
+      : [`made by ${programName(facts.product, facts.openbao.version)}`]),
+    ...(manifest?.source === undefined ? [] : [`read from ${manifest.source.address}`]),
+  ];
+  return [
+    `Backup  ${key}`,
+    `        made ${age} ago, ${manifest?.kind ?? 'without a manifest'}, ${formatBytes(archive.bytes)}, verified`,
+    ...(origin.length === 0 ? [] : [`        ${origin.join(', ')}`]),
+  ];
+}
+
+/** Sentences of a plan under one label, which a terminal wraps. */
+function section(label: string, sentences: readonly Words[]): Words[] {
+  return sentences.map((text, index) => paragraph((index === 0 ? label : '').padEnd(8), text));
+}
+
+/** The steps of a plan, for a run that has replaced the data. */
+export function listSteps(lines: readonly string[], indent = ''): string {
+  return ['The servers need these steps:', ...lines.map((line, index) => `  ${index + 1}. ${line}`)]
+    .map((line) => indent + line)
+    .join('\n');
 }
 
 /** Warns if a backup with the target's cluster ID may be of a clone. Only the address shows that here. */

@@ -1,8 +1,9 @@
 import { expect, jest, test } from '@jest/globals';
 import { asFailure, sentence, type Failure } from '../../../base/failure.ts';
+import { DEFAULT_SNAPSHOT_LIMITS } from '../../../openbao/limits.ts';
 import { ReplayServer } from '../../../openbao/testing/replay-server.ts';
 import type { BackupSide } from '../../../archive/fit.ts';
-import { repositoryIn, storeWith } from '../../testing/backups.ts';
+import { backup, repositoryIn, storeWith } from '../../testing/backups.ts';
 import { planRestore } from './restore.ts';
 
 const RAFT = { ha_enabled: true, is_self: true, raft_applied_index: 7 };
@@ -27,8 +28,12 @@ async function restoreInto(
     credentials: () => ({ kind: 'token', token: 's.token' }),
     repository: repositoryIn(store),
     backup: { key: 'backup' },
+    facts: backup(1),
     side,
     force,
+    stored: new Map(),
+    limits: DEFAULT_SNAPSHOT_LIMITS,
+    logsInOnce: false,
     timeout: 0,
     log: () => undefined,
     progress: () => undefined,

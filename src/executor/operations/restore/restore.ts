@@ -1,8 +1,9 @@
+import { stepsForKeys } from '../../../api/key-changes.ts';
 import { Failure } from '../../../base/failure.ts';
 import { retry } from '../../../base/time.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
 import { findLeader, withLeader } from '../../../openbao/leader.ts';
-import { login, type Credentials } from '../../../openbao/login.ts';
+import { login } from '../../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../../../openbao/node.ts';
 import {
   checkRestorePolicy,
@@ -12,27 +13,42 @@ import {
   type PostedSnapshot,
 } from '../../../openbao/restore.ts';
 import { waitUntilRestored, type RestoredCluster } from '../../../openbao/wait-until-restored.ts';
-import { describeMisfit, describeSteps } from '../../../archive/describe-fit.ts';
+import {
+  describeMisfit,
+  describeSteps,
+  describeWaived,
+  type FitSubject,
+} from '../../../archive/describe-fit.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
-import { fitOf, serverSideOf, type BackupSide } from '../../../archive/fit.ts';
+import {
+  fitOf,
+  needsUnsealing,
+  serverSideOf,
+  type BackupSide,
+  type Fit,
+  type ServerSide,
+} from '../../../archive/fit.ts';
 import { requireDescribed } from '../../../archive/manifest.ts';
 import { verifiedBytes } from '../../../archive/verify-stream.ts';
 import type { SelectedBackup } from '../../repository/select.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
-import type { RestorePlan, RestoreTarget } from './plan.ts';
+import { keyChangesOf, wasRekeyed } from '../../inspect/key-changes.ts';
+import type { CoreEntries } from '../../inspect/snapshot-facts.ts';
+import { readLiveKeys, type LiveKeysInput } from './keys.ts';
+import { listSteps, type RestorePlan, type RestoreTarget } from './plan.ts';
 import { words, flag, byPlace, warning, type Words } from '../../../base/words.ts';
 import { about } from '../../../archive/backup-names.ts';
 
 /** What a restore works with. */
-export interface RestoreInput {
-  readonly cluster: ClusterAccess;
-  readonly credentials: () => Credentials;
+export interface RestoreInput extends LiveKeysInput {
   readonly repository: SnapshotReader;
   readonly backup: SelectedBackup;
-  /** Stands in for a missing manifest. */
-  readonly facts?: BackupFacts;
+  /** Its manifest, or what stands in for that. */
+  readonly facts: BackupFacts;
   /** What decides whether it fits the servers. */
   readonly side: BackupSide;
+  /** Its keys, encrypted. */
+  readonly stored: CoreEntries;
   /** Restore even if it does not fit, as far as that can be waived. */
   readonly force: boolean;
   /** Milliseconds to wait for the cluster to come back. */
@@ -42,25 +58,42 @@ export interface RestoreInput {
   readonly progress: (bytes: number, total?: number) => void;
   /** Called as soon as the server has accepted the snapshot. It has to call `wait`, which waits for the cluster. */
   readonly onAccepted?: (wait: () => Promise<RestoredCluster>) => Promise<RestoredCluster>;
-  readonly signal: AbortSignal;
 }
 
 /**
- * Finds the active server and verifies the backup. It changes nothing.
+ * Finds the active server, compares the keys of both sides, and verifies the backup. It changes nothing.
  * @throws {Failure} `object-…`, `not-a-backup`, `snapshot-unproven`, `restore-refused`
  */
 export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
   const { repository, backup, signal, log } = input;
   // Verifying a large backup takes minutes, so check the server first.
-  const { leader, target, steps } = await findTarget(input);
+  const { leader, target, servers } = await findTarget(input);
   leader.close();
+  const ofBackup = { ...input.side, entries: input.stored };
+  const { entries, notCompared } = await readLiveKeys(input, { backup: ofBackup, live: servers });
+  const live = { ...servers, entries };
+  const side = { ...input.side, isFromBeforeRekey: wasRekeyed({ backup: ofBackup, live }) };
+  const { fit, subject } = requireFit({ ...input, side }, servers);
   log(`verifying ${backup.key}`);
   const began = performance.now();
   const progress = (read: number): void => input.progress(read, backup.manifest?.bytes);
   const archive = await repository.verify(backup.key, { progress, signal });
   const readingTook = performance.now() - began;
   if (backup.manifest !== undefined) requireDescribed(backup.manifest, archive);
-  return { target, steps, backup, facts: input.facts, archive, readingTook };
+  const hasSealableNamespaces = archive.engines?.some(({ sealable }) => sealable) === true;
+  const sides = { backup: { ...ofBackup, hasSealableNamespaces }, live, isForced: input.force };
+  const keys = { ...keyChangesOf(sides), notCompared };
+  const lines = [...describeSteps(fit.steps, subject), ...stepsForKeys(keys, servers.product, side.sealType)];
+  return {
+    target,
+    waived: { kinds: fit.waived, lines: input.force ? describeWaived(fit.waived, subject) : [] },
+    keys,
+    steps: { kinds: fit.steps, lines },
+    backup,
+    facts: input.facts,
+    archive,
+    readingTook,
+  };
 }
 
 /**
@@ -126,19 +159,12 @@ async function replaceData(input: RestoreInput, plan: RestorePlan): Promise<Rest
   }
   const wait = (): Promise<RestoredCluster> => {
     const { kinds, lines } = plan.steps;
-    const steps =
-      lines.length === 0 ? undefined : { text: listSteps(lines), needsRestart: kinds.includes('Restart') };
-    if (steps !== undefined) log(warning(steps.text));
+    const steps = needsUnsealing(kinds) ? listSteps(lines) : undefined;
+    if (steps !== undefined) log(warning(steps));
     log('waiting for every server to be unsealed and to have the data');
     return waitUntilRestored(input.cluster, posted, { timeout: input.timeout, progress: log, steps, signal });
   };
   return input.onAccepted?.(wait) ?? wait();
-}
-
-function listSteps(lines: readonly string[]): string {
-  return ['The servers need these steps:', ...lines.map((line, index) => `  ${index + 1}. ${line}`)].join(
-    '\n',
-  );
 }
 
 /** Minutes may have passed since the server was shown to the user. */
@@ -156,16 +182,11 @@ function requireSameCluster(planned: RestoreTarget, found: RestoreTarget): void 
 /** The active server, if it may take the backup. Close it when done. */
 async function findTarget(
   input: RestoreInput,
-): Promise<{ readonly leader: OpenBaoNode } & Pick<RestorePlan, 'target' | 'steps'>> {
+): Promise<{ readonly leader: OpenBaoNode; readonly target: RestoreTarget; readonly servers: ServerSide }> {
   const leader = await findLeaderWithRetries(input);
   try {
     const servers = serverSideOf(await leader.health(input.signal), await leader.sealStatus(input.signal));
-    const subject = { backup: input.side, servers, force: '--force' };
-    const fit = fitOf(input.side, servers, { isForced: input.force });
-    if (!fit.fits) {
-      const { message, hint } = describeMisfit(fit.reason, subject);
-      throw new Failure('restore-refused', about(input.backup.key, message), { hint });
-    }
+    requireFit(input, servers);
     const { raftAddress } = await leader.leadership(input.signal);
     const target = {
       address: leader.address,
@@ -173,11 +194,23 @@ async function findTarget(
       clusterId: servers.clusterId,
       raftAddress,
     };
-    return { leader, target, steps: { kinds: fit.steps, lines: describeSteps(fit.steps, subject) } };
+    return { leader, target, servers };
   } catch (error) {
     leader.close();
     throw error;
   }
+}
+
+/** @throws {Failure} `restore-refused` unless the servers may take the backup */
+function requireFit(
+  { side, force, backup }: RestoreInput,
+  servers: ServerSide,
+): { readonly fit: Fit & { readonly fits: true }; readonly subject: FitSubject } {
+  const subject = { backup: side, servers, force: '--force' };
+  const fit = fitOf(side, servers, { isForced: force });
+  if (fit.fits) return { fit, subject };
+  const { message, hint } = describeMisfit(fit.reason, subject);
+  throw new Failure('restore-refused', about(backup.key, message), { hint });
 }
 
 /** The address that the leader has as a member of Raft; undefined if it cannot be asked, which the restore itself then reports. */

@@ -1,5 +1,6 @@
 import { asFailure, type Failure } from '../../../base/failure.ts';
 import { withoutPassword } from '../../../base/urls.ts';
+import { needsUnsealing } from '../../../archive/fit.ts';
 import { mayBeApplied } from '../../../openbao/restore.ts';
 import { STILL_SEALED, type RestoredCluster } from '../../../openbao/wait-until-restored.ts';
 import type { Repository } from '../../repository/repository.ts';
@@ -123,7 +124,7 @@ export function addUndoHint(
 ): Failure {
   const replaced = `OpenBao has accepted the snapshot, so its data is replaced. ${howToUndo(command, last, backup.key)}`;
   // Sealed servers are expected then, and the steps say how they are unsealed.
-  if (steps.kinds.length > 0) return appendHint(failure, replaced, '\n');
+  if (needsUnsealing(steps.kinds)) return appendHint(failure, replaced, '\n');
   const isSealed = failure.reason === STILL_SEALED || failure.code === 'server-sealed';
   return appendHint(failure, isSealed ? `${replaced}\n${IF_SEALED}` : replaced);
 }

@@ -1,0 +1,75 @@
+import { describeKeyChanges } from '../../api/key-changes.ts';
+import { joinWords, note, toned, words } from '../../base/words.ts';
+import type { RestoredCluster } from '../../openbao/wait-until-restored.ts';
+import { rootSealKeyOf } from '../operations/check/root-key.ts';
+import { listSteps, type RestorePlan } from '../operations/restore/plan.ts';
+import type { CommandResult } from './command.ts';
+
+/** The backup of the data that a restore has replaced, and the command that restores it. */
+interface Undo {
+  readonly preRestoreBackup: string | undefined;
+  readonly undo: string | undefined;
+}
+
+/** The result of a restore whose servers are back. */
+export function restoredResult(
+  { backup: { key }, archive, keys, steps }: RestorePlan,
+  cluster: RestoredCluster,
+  { preRestoreBackup, undo }: Undo,
+): CommandResult {
+  const { clusterId, servers, verified: proven, standbysToRestart } = cluster;
+  const rootSealKeyId = rootSealKeyOf(archive);
+  const restored = {
+    key,
+    raftIndex: archive.raft.index,
+    clusterId,
+    servers,
+    proven,
+    standbysToRestart,
+    rootSealKeyId,
+    preRestoreBackup,
+  };
+  return {
+    data: { restored, keys, steps: steps.kinds },
+    text: joinWords(
+      [
+        words`${toned('good', 'Restored:')} ${key}`,
+        ...describeServers(cluster),
+        ...(proven
+          ? []
+          : [
+              note(
+                'could not confirm that the cluster has the data of the backup; read a secret to check',
+                '  ',
+              ),
+            ]),
+        ...(rootSealKeyId === undefined
+          ? []
+          : [note(`every server needs seal key ${JSON.stringify(rootSealKeyId)} at its next start`, '  ')]),
+        ...describeKeyChanges(keys).map((line) => note(line, '  ')),
+        ...(steps.lines.length === 0 ? [] : [listSteps(steps.lines, '  ')]),
+        ...(undo === undefined ? [] : [`  to undo: ${undo}`]),
+      ],
+      '\n',
+    ),
+  };
+}
+
+function describeServers({
+  clusterId,
+  servers,
+  standbysToRestart,
+  hasStandbyReads,
+}: RestoredCluster): string[] {
+  const unsealed = `  cluster ${clusterId}, ${servers} server(s) unsealed`;
+  const others = hasStandbyReads
+    ? ['  If the cluster has standbys that --address does not name, restart them.']
+    : [];
+  if (standbysToRestart.length === 0) return [`${unsealed} and up to date`, ...others];
+  return [
+    unsealed,
+    '  Restart these standbys now, one at a time. Until then they apply the policies and mounts from before the restore:',
+    ...standbysToRestart.map((address) => `    ${address}`),
+    ...others,
+  ];
+}

@@ -1,0 +1,141 @@
+/**
+ * Which keys a restore puts back, found without any key. A server encrypts with a new nonce at each write, and writes the entries of
+ * these keys only when they change, so equal bytes are an equal key.
+ */
+import { NO_SHARES, type KeyChange, type KeyChanges } from '../../api/key-changes.ts';
+import { hasOtherSealType, type BackupSide, type ServerSide } from '../../archive/fit.ts';
+import { sealKeyId } from '../../archive/seal.ts';
+import { STORED_ROOT_KEY } from '../../reader/keys.ts';
+import {
+  CLUSTER_INFO,
+  RECOVERY_CONFIG,
+  RECOVERY_KEY,
+  ROOT_KEY_COPIES,
+  sealConfigIn,
+  UNSEAL_KEY,
+  type CoreEntries,
+} from './snapshot-facts.ts';
+
+/** A backup, and the live data that it would replace. */
+export interface KeySides {
+  readonly backup: BackupSide & { readonly entries: CoreEntries; readonly hasSealableNamespaces?: boolean };
+  /** `entries` are those of a fresh snapshot. Without them, all that may differ is named. */
+  readonly live: ServerSide & { readonly entries?: CoreEntries | undefined };
+  /** Otherwise the servers accept the backup only if their own seal has signed it. */
+  readonly isForced: boolean;
+}
+
+/** Whether a key of the backup is that of the live data. */
+type Likeness = 'same' | 'other' | 'unknown';
+
+/** The keys that a restore puts back, or may put back. */
+export function keyChangesOf(sides: KeySides): KeyChanges {
+  const { backup, live } = sides;
+  const isOtherCluster = isOfOtherCluster(sides);
+  const isOtherSeal = hasOtherSealType(backup, live);
+  const change = (key: KeyChange['key'], likeness: Likeness, more?: Partial<KeyChange>): KeyChange[] =>
+    likeness === 'same' ? [] : [{ key, isCertain: likeness === 'other', ...more }];
+  const unlessOtherCluster = (likeness: Likeness): Likeness => (isOtherCluster ? 'other' : likeness);
+  const ofSeal =
+    backup.sealType === 'shamir'
+      ? change('UnsealKeys', isOtherSeal ? 'other' : unlessOtherCluster(unsealKeys(sides)), {
+          shares: backup.shares,
+          ...(isOtherSeal && { becomeRecoveryKeys: true }),
+        })
+      : [
+          ...change('SealKey', isOtherSeal ? 'other' : sealKey(sides), {
+            sealKeyId: idIn(backup.entries, STORED_ROOT_KEY),
+          }),
+          ...change('RecoveryKeys', recoveryKeys(sides, isOtherCluster || isOtherSeal), {
+            shares: recoverySharesIn(backup.entries),
+          }),
+        ];
+  const changes = [
+    ...ofSeal,
+    ...change('RootKey', unlessOtherCluster(isOtherSeal ? 'unknown' : rootKey(sides))),
+    ...change('EncryptionKey', unlessOtherCluster(encryptionKey(sides))),
+    // Their entries are at the end of a snapshot, and only the beginning of the live one is read.
+    ...change('NamespaceKeys', backup.hasSealableNamespaces === true ? 'unknown' : 'same'),
+  ];
+  return { changes, ...(isOtherCluster && { isOtherCluster }) };
+}
+
+/** Whether the IDs of the clusters differ or, for a snapshot without a manifest, the entries that have them. */
+export function isOfOtherCluster(sides: Omit<KeySides, 'isForced'>): boolean {
+  const [one, other] = [sides.backup.clusterId, sides.live.clusterId];
+  if (one !== undefined && other !== undefined) return one !== other;
+  // The same cluster writes that entry again if its name changes, so its root key has to differ too.
+  return [CLUSTER_INFO, STORED_ROOT_KEY].every((name) => compareEntry(sides, name) === 'other');
+}
+
+/** Whether both have a Shamir seal, and the backup is from before a rekey. A rotation of the root key alone leaves {@link UNSEAL_KEY} as it is. */
+export function wasRekeyed(sides: Omit<KeySides, 'isForced'>): boolean {
+  if (sides.backup.sealType !== 'shamir' || sides.live.sealType !== 'shamir') return false;
+  return [STORED_ROOT_KEY, UNSEAL_KEY].every((name) => compareEntry(sides, name) === 'other');
+}
+
+function compareEntry({ backup, live }: Omit<KeySides, 'isForced'>, name: string): Likeness {
+  const [one, other] = [backup.entries.get(name), live.entries?.get(name)];
+  if (one === undefined || other === undefined) return 'unknown';
+  return one.equals(other) ? 'same' : 'other';
+}
+
+function unsealKeys(sides: KeySides): Likeness {
+  const { backup, live, isForced } = sides;
+  if (wasRekeyed(sides) || (backup.shares ?? live.shares) !== (live.shares ?? backup.shares)) return 'other';
+  const isSame = [STORED_ROOT_KEY, UNSEAL_KEY].some((name) => compareEntry(sides, name) === 'same');
+  return isSame || !isForced ? 'same' : 'unknown';
+}
+
+/** Two seals of one type can have keys with the same ID, such as `v1` of transit. */
+function sealKey(sides: KeySides): Likeness {
+  if (compareEntry(sides, STORED_ROOT_KEY) === 'same') return 'same';
+  if (hasOtherId(sides, STORED_ROOT_KEY)) return 'other';
+  return sides.isForced ? 'unknown' : 'same';
+}
+
+function recoveryKeys(sides: KeySides, isUnrelated: boolean): Likeness {
+  const { backup, live } = sides;
+  const shares = recoverySharesIn(backup.entries);
+  const reported = live.sealType === 'shamir' ? undefined : live.shares;
+  const liveShares = live.entries ? recoverySharesIn(live.entries) : (reported ?? NO_SHARES);
+  if (shares === NO_SHARES && liveShares === NO_SHARES) return 'same';
+  if (isUnrelated || shares !== liveShares) return 'other';
+  return underSameSealKey(sides, RECOVERY_KEY);
+}
+
+function rootKey(sides: KeySides): Likeness {
+  return underSameSealKey(sides, STORED_ROOT_KEY);
+}
+
+/** An entry is also written again when it moves under another seal key, which shows nothing about the key in it. */
+function underSameSealKey(sides: KeySides, name: string): Likeness {
+  const likeness = compareEntry(sides, name);
+  if (likeness !== 'other' || sides.backup.sealType === 'shamir') return likeness;
+  return hasOtherId(sides, name) || sealKey(sides) === 'unknown' ? 'unknown' : 'other';
+}
+
+function encryptionKey({ backup, live }: KeySides): Likeness {
+  const [one, other] = [termIn(backup.entries), live.entries && termIn(live.entries)];
+  if (one === undefined || other === undefined) return 'unknown';
+  return one === other ? 'same' : 'other';
+}
+
+function hasOtherId({ backup, live }: KeySides, name: string): boolean {
+  const [one, other] = [idIn(backup.entries, name), live.entries && idIn(live.entries, name)];
+  return one !== undefined && other !== undefined && one !== other;
+}
+
+function idIn(entries: CoreEntries, name: string): string | undefined {
+  return sealKeyId(entries.get(name) ?? Buffer.alloc(0));
+}
+
+function recoverySharesIn(entries: CoreEntries): string {
+  return (entries.has(RECOVERY_KEY) && sealConfigIn(entries, RECOVERY_CONFIG).shares) || NO_SHARES;
+}
+
+/** The number of the newest encryption key. Each rotation writes the copy of the root key under it, and an entry begins with that number. */
+function termIn(entries: CoreEntries): number | undefined {
+  const copy = ROOT_KEY_COPIES.map((name) => entries.get(name)).find((entry) => entry !== undefined);
+  return copy !== undefined && copy.length > 4 ? copy.readUInt32BE(0) : undefined;
+}

@@ -1,0 +1,39 @@
+/** Holds the keys of a backup against those of the live data, before a restore. */
+import type { KeyChanges } from '../../../api/key-changes.ts';
+import { asFailure, withoutStop } from '../../../base/failure.ts';
+import { formatDuration } from '../../../base/units.ts';
+import { isOfOtherCluster, type KeySides } from '../../inspect/key-changes.ts';
+import { readFactsAndKeys, type CoreEntries } from '../../inspect/snapshot-facts.ts';
+import { liveSnapshots, type LiveInput } from '../live-snapshot.ts';
+
+/** Milliseconds for the beginning of a live snapshot. The servers may be broken, and a restore must not wait long for them. */
+const TIMEOUT = 60_000;
+
+/** What reading the live keys needs. */
+export interface LiveKeysInput extends LiveInput {
+  /** Whether the restore's own login has to be the only one. The secret ID of an AppRole may be good for a single login. */
+  readonly logsInOnce: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** The encrypted keys of the live data, or why they were not read. Those of another cluster need not be: they all differ. */
+export async function readLiveKeys(
+  input: LiveKeysInput,
+  sides: Omit<KeySides, 'isForced'>,
+): Promise<{ readonly entries?: CoreEntries } & Pick<KeyChanges, 'notCompared'>> {
+  if (isOfOtherCluster(sides)) return {};
+  if (input.logsInOnce) return { notCompared: 'that takes a second login, which an AppRole may not allow' };
+  const deadline = AbortSignal.timeout(TIMEOUT);
+  try {
+    const chunks = await liveSnapshots(input).read('live', AbortSignal.any([input.signal, deadline]));
+    return { entries: (await readFactsAndKeys('live', chunks)).stored };
+  } catch (error) {
+    input.signal.throwIfAborted();
+    if (deadline.aborted)
+      return { notCompared: `the server sent no snapshot within ${formatDuration(TIMEOUT)}` };
+    const { code, message } = asFailure(error);
+    return {
+      notCompared: code === 'server-forbidden' ? 'the login may not read a snapshot' : withoutStop(message),
+    };
+  }
+}
