@@ -49,6 +49,8 @@ UPG-3: upgrade.preUpgradeSnapshot without spec.backup is refused.
 OPS-1: .status.backup of an OpenBaoCluster reports the state of its backups.
 NET-1: In the Hardened profile backups reach the store and its token service if spec.network allows it; if not, they fail and report why.
 RST-1: A backup is restored into the same and into a fresh cluster by a documented procedure.
+RST-2: A restore names every key that it puts back, in its plan and its result, and its steps after --force have a restart.
+RST-3: If a restore is given unseal keys or a seal that do not open the backup, nothing is sent.
 REH-1: spec.backup.rehearsal restores the latest backup into a sandbox, on a schedule, after a number of backups, or on demand.
 REH-2: A rehearsal has no login to the cluster, and its pod no Kubernetes token.
 REH-3: The condition BackupRestorable, .status.backup.rehearsal and metrics have the result, with recovery time and age of the data.
@@ -58,6 +60,7 @@ REH-6: A rehearsal revokes no lease and rotates no password of a live cluster.
 REH-7: With spec.network.isolated data is restored only where network policies are enforced, so that a second cluster cannot harm a live one.
 REH-8: A rehearsal unseals backups with a seal that needs a network, although its sandbox has none.
 REH-9: A snapshot that bao or vault has saved is rehearsed from its file, with the server's own HCL, as any user on Debian 12.
+REH-10: A rehearsal that is given keys fails if the backup stays sealed.
 IMG-1: spec.backup.executorImage names the image that makes backups.
 HELM-1: helm install brings the controller, the provisioner, and the name of the backup executor's image.
 KIT-1: Tests get a cluster of kind with OpenBao, MinIO, fake-gcs-server and Azurite from a TypeScript harness.

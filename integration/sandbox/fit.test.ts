@@ -57,11 +57,11 @@ test("OpenBao's backup goes into no Vault, by any way", async () => {
   });
 });
 
-/** Does what the numbered lines of an output say, and nothing else. Returns the first word of each. */
+/** Does what the numbered lines of an output say about the servers, and nothing else. Returns the first word of each. */
 async function follow(output: string, target: OwnServer, from: OwnServer, ownSeal = ''): Promise<string[]> {
-  const steps = [...output.slice(output.lastIndexOf('need these steps')).matchAll(/^ +\d\. (.*)$/gm)].map(
-    ([, step = '']) => step,
-  );
+  const steps = [...output.slice(output.lastIndexOf('need these steps')).matchAll(/^ +\d\. (.*)$/gm)]
+    .map(([, step = '']) => step)
+    .filter((step) => !step.startsWith('Keep'));
   let seal = ownSeal;
   for (const step of steps) {
     if (step.startsWith('Add the stanza seal'))
@@ -88,7 +88,7 @@ test.each<
   ]
 >([
   ['shamir', 'other shares', () => ({ shares: [1, 1] }), ['Restart', 'unseal'], 8400],
-  ['shamir', 'as many shares', () => ({ shares: [3, 5] }), ['unseal'], 8410],
+  ['shamir', 'as many shares', () => ({ shares: [3, 5] }), ['Restart', 'unseal'], 8410],
   ['shamir', 'a static seal', () => ({ seal: staticSeal('2') }), ['Restart', 'unseal -migrate'], 8420],
   ['static', 'a Shamir seal', () => ({}), ['Add', 'Restart'], 8430],
   [

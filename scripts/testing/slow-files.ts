@@ -37,6 +37,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/executor/machine.test.ts': 2,
   'integration/clone/push.test.ts': 3,
   'integration/sandbox/fit.test.ts': 4,
+  'integration/sandbox/restore-keys.test.ts': 2,
   'integration/reader/large.test.ts': 3,
   'integration/reader/oracle.test.ts': 5,
   'integration/recover/lost.test.ts': 5,

@@ -191,7 +191,7 @@ test('a terminal is asked once, takes pasted lines, and shows none', async () =>
   const asked = source(3);
   tty.stdin.write(`${BASE64.join('\r')}\r`);
   expect([await asked, await source(3)]).toEqual(Array(2).fill({ keys: HEX, threshold: 3 }));
-  expect(String(tty.stderr.read())).toMatch(/sealed\.\n(Unseal key \d of 3 \(hidden\): \n){3}$/);
+  expect(String(tty.stderr.read())).toMatch(/^(Unseal key \d of 3 \(hidden\): \n){3}$/);
 });
 
 test('an empty line, or no terminal, leaves the backup sealed, and Ctrl-C stops', async () => {

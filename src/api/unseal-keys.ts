@@ -16,6 +16,11 @@ const MAX_PLACES = 30;
 const OTHER_KEYS_HINT =
   'Give the keys that this cluster had when the backup was made: a rekey since does not change old backups.';
 
+/** The `reason` of a failure if keys were tried, and do not open a backup. */
+export const WRONG_KEYS = 'wrong-keys';
+/** The `reason` of a failure if a backup needs keys or a seal that were not given. */
+export const NO_KEYS = 'no-keys';
+
 /** Enough keys to try a backup with. */
 export interface UnsealKeys {
   /** In hex, each once, in the order in which they were given. Some may be for backups with another threshold. */
@@ -34,6 +39,7 @@ export class NeedsUnsealKeys extends Failure {
   constructor(key: string, threshold: number) {
     super('config', `${key}: has a Shamir seal, and opens only with ${threshold} of its unseal keys`, {
       hint: words`Add ${FLAG}, or run the command in a terminal and enter them.`,
+      reason: NO_KEYS,
     });
     this.threshold = threshold;
   }
@@ -42,12 +48,13 @@ export class NeedsUnsealKeys extends Failure {
 /**
  * Takes the keys from a file, or else asks once on the terminal.
  * @param file `-` is standard input
+ * @param terminal undefined if the user must not be asked
  * @param log gets the place of each key that is not used, once, when a backup needs keys
  * @throws {Failure} `config` if the file cannot be read, or has no key
  */
 export function unsealKeySource(
   file: string | undefined,
-  terminal: Terminal,
+  terminal: Terminal | undefined,
   { log, signal }: { readonly log: (line: Words) => void; readonly signal: AbortSignal },
 ): UnsealKeySource {
   let found = file === undefined ? undefined : readKeyFile(file);
@@ -57,9 +64,12 @@ export function unsealKeySource(
     logged.add(text);
   };
   return async (threshold) => {
-    found ??=
-      terminal.stdin.isTTY && terminal.stderr.isTTY ? await askForKeys(threshold, terminal, signal) : [];
-    if (found.length === 0) return undefined;
+    if (found === undefined && terminal?.stdin.isTTY && terminal.stderr.isTTY) {
+      // A log line also ends a line of progress.
+      log('The backup has a Shamir seal. Enter its unseal keys, or nothing to go on without them.');
+      found = await askForKeys(threshold, terminal, signal);
+    }
+    if (found === undefined || found.length === 0) return undefined;
     // Not part of the failure: the plugin passes these keys on in lines of its own, and shows the executor's failure.
     if (file !== undefined) ofOtherThreshold(found, threshold).forEach(logOnce);
     const given = requireEnough(found, threshold);
@@ -80,10 +90,11 @@ export function keysDoNotOpen(given: UnsealKeys): Failure {
     ? new Failure(
         'config',
         `no ${threshold} of the ${count} unseal keys open the backup: they seem to be of another cluster, or of another time`,
-        { hint: OTHER_KEYS_HINT },
+        { hint: OTHER_KEYS_HINT, reason: WRONG_KEYS },
       )
     : new Failure('config', 'the unseal keys do not open the backup: one is wrong, or of another cluster', {
         hint: words`${OTHER_KEYS_HINT} With more than ${threshold} in ${FLAG}, a wrong one is left out.`,
+        reason: WRONG_KEYS,
       });
 }
 
@@ -106,9 +117,6 @@ async function askForKeys(threshold: number, terminal: Terminal, signal: AbortSi
   const prompts = Array.from(
     { length: threshold },
     (_, at) => `Unseal key ${at + 1} of ${threshold} (hidden)`,
-  );
-  terminal.stderr.write(
-    'The backup has a Shamir seal. Enter its unseal keys, or nothing to leave it sealed.\n',
   );
   const typed = await askHidden(prompts, terminal, signal);
   return typed.map((text, at) => {

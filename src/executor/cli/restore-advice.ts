@@ -5,7 +5,8 @@ import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { RestorePlan } from '../operations/restore/plan.ts';
 import { messagesBesidesPredecessors, type Doubt } from '../../history/verdict.ts';
-import type { CommandInput } from './command.ts';
+import type { GivenFlags } from '../config/settings.ts';
+import { OPEN_SETTINGS, type CommandInput } from './command.ts';
 import { flagWords, nameIn } from './command-words.ts';
 
 /** When `latest` can be restored again. */
@@ -33,6 +34,11 @@ export function refuseLatest(doubts: readonly Doubt[]): Failure {
   });
 }
 
+/** The keys of a restore are those of its backup, and mean nothing to the commands that follow it. */
+function withoutKeys(flags: GivenFlags = {}): GivenFlags {
+  return { ...flags, ...Object.fromEntries(OPEN_SETTINGS.map((name) => [name, undefined])) };
+}
+
 /** The command that restores the backup of the replaced data. It names the servers, since the shell that it is pasted into may have the variables of others. */
 export function undoCommand(
   key: string,
@@ -40,7 +46,7 @@ export function undoCommand(
   { keys }: Pick<RestorePlan, 'keys'>,
   addresses: readonly string[],
 ): string {
-  const repeated = flagWords({ ...flags, address: addresses.join() });
+  const repeated = flagWords({ ...withoutKeys(flags), address: addresses.join() });
   // The servers then check a backup with the keys that came back.
   const force = options.force === true && changesAnyOf(keys, 'UnsealKeys') ? ['--force'] : [];
   return ['backup-executor restore', shellWord(nameIn(settings, key)), ...repeated, ...force].join(' ');
@@ -48,14 +54,14 @@ export function undoCommand(
 
 /** What to do after a restore. The flags are repeated only if they lead to the cluster's own store as it is now. */
 export function nextSteps(
-  { flags = {}, options, settings }: CommandInput,
+  { flags, options, settings }: CommandInput,
   { backup }: RestorePlan,
   hasTakenOver: boolean,
 ): string[] {
   if (settings.test === true) return [];
   const isOwnStore = backup.manifest !== undefined && backup.manifest.firstStored === undefined;
   const repeated =
-    isOwnStore && options.asOf === undefined ? flagWords({ ...flags, takeOver: undefined }) : [];
+    isOwnStore && options.asOf === undefined ? flagWords({ ...withoutKeys(flags), takeOver: undefined }) : [];
   const command = ['backup-executor backup', ...repeated].join(' ');
   if (hasTakenOver) return [`  next: back up, so that latest has this data: ${command}`];
   return [

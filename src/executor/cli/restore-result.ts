@@ -1,21 +1,27 @@
-import { describeKeyChanges } from '../../api/key-changes.ts';
-import { joinWords, note, toned, words } from '../../base/words.ts';
+import { changesAnyOf, describeKeyChanges } from '../../api/key-changes.ts';
+import { joinWords, note, toned, warning, words } from '../../base/words.ts';
 import type { RestoredCluster } from '../../openbao/wait-until-restored.ts';
 import { rootSealKeyOf } from '../operations/check/root-key.ts';
 import { listSteps, type RestorePlan } from '../operations/restore/plan.ts';
 import type { CommandResult } from './command.ts';
 
-/** The backup of the data that a restore has replaced, and the command that restores it. */
-interface Undo {
+/** What a run has done besides sending the backup. */
+interface Besides {
+  /** The backup of the data that was replaced, and the command that restores it. */
   readonly preRestoreBackup: string | undefined;
   readonly undo: string | undefined;
+  /** Whether keys of the user have opened the backup. */
+  readonly keysTried: boolean;
 }
+
+const WITHOUT_KEYS =
+  'if you do not have the unseal keys of the backup, undo the restore before any server restarts';
 
 /** The result of a restore whose servers are back. */
 export function restoredResult(
   { backup: { key }, archive, keys, steps }: RestorePlan,
   cluster: RestoredCluster,
-  { preRestoreBackup, undo }: Undo,
+  { preRestoreBackup, undo, keysTried }: Besides,
 ): CommandResult {
   const { clusterId, servers, verified: proven, standbysToRestart } = cluster;
   const rootSealKeyId = rootSealKeyOf(archive);
@@ -30,7 +36,7 @@ export function restoredResult(
     preRestoreBackup,
   };
   return {
-    data: { restored, keys, steps: steps.kinds },
+    data: { restored, keys, keysTried, steps: steps.kinds },
     text: joinWords(
       [
         words`${toned('good', 'Restored:')} ${key}`,
@@ -47,6 +53,7 @@ export function restoredResult(
           ? []
           : [note(`every server needs seal key ${JSON.stringify(rootSealKeyId)} at its next start`, '  ')]),
         ...describeKeyChanges(keys).map((line) => note(line, '  ')),
+        ...(!keysTried && changesAnyOf(keys, 'UnsealKeys') ? [words`  ${warning(WITHOUT_KEYS)}`] : []),
         ...(steps.lines.length === 0 ? [] : [listSteps(steps.lines, '  ')]),
         ...(undo === undefined ? [] : [`  to undo: ${undo}`]),
       ],

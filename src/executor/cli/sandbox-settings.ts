@@ -17,12 +17,13 @@ import { containerCommand } from './container-command.ts';
 
 /**
  * Reads the seal or the unseal keys of a command's backups. Call it once for a command, so that it asks for unseal keys only once.
+ * @param mayAsk whether it asks on a terminal at all
  * @throws {Failure} `config` at once for what is wrong whichever backup is opened
  */
-export function sealSettingsFor(input: CommandInput): SettingsFor<SealSettings> {
+export function sealSettingsFor(input: CommandInput, mayAsk = true): SettingsFor<SealSettings> {
   const { settings, env, signal } = input;
   sealSettings(settings, env);
-  const source = unsealKeySource(settings.unsealKeysFile, process, input);
+  const source = unsealKeySource(settings.unsealKeysFile, mayAsk ? process : undefined, input);
   return async (facts, reader) => {
     const given = sealSettings(settings, env, facts);
     const { seal } = given;

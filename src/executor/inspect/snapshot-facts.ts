@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { parseJson } from '../../base/json.ts';
 import { decodeEntry, readBeginning } from '../../sandbox/core-entries.ts';
+import { AUDIT_TABLES } from '../../sandbox/rewrite-backup.ts';
 import { sideOf, type BackupFacts, type SnapshotFacts } from '../../archive/facts.ts';
 import type { BackupSide } from '../../archive/fit.ts';
 import { sealKeyId } from '../../archive/seal.ts';
@@ -39,6 +40,7 @@ const WANTED: ReadonlySet<string> = new Set([
   RECOVERY_KEY,
   RECOVERY_CONFIG,
   CLUSTER_INFO,
+  ...AUDIT_TABLES,
 ]);
 
 const sealSchema = z.object({
@@ -47,7 +49,7 @@ const sealSchema = z.object({
   secret_threshold: z.int().optional().catch(undefined),
 });
 
-/** The entries of a snapshot that have its keys, by their names, as they are stored there. */
+/** The entries of a snapshot that have its keys and its audit devices, by their names, as they are stored there. */
 export type CoreEntries = ReadonlyMap<string, Buffer>;
 
 /**

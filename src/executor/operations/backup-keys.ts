@@ -1,7 +1,9 @@
 /** From the seal or the unseal keys of a backup to the keys that the reader takes. */
+import type { VerifiedArchive } from '../../archive/archive.ts';
 import { requireFacts, type BackupFacts } from '../../archive/facts.ts';
 import { keysDoNotOpen, type UnsealKeys } from '../../api/unseal-keys.ts';
 import { asFailure } from '../../base/failure.ts';
+import { openCore, type OpenedCore } from '../../reader/core.ts';
 import { UnknownLayout } from '../../reader/failures.ts';
 import { decryptRootKey, KEYRING, opensKeyring, STORED_ROOT_KEY, type Keys } from '../../reader/keys.ts';
 import { storedRootKeyIn } from '../../sandbox/core-entries.ts';
@@ -10,7 +12,7 @@ import { staticKeysOf } from '../../sandbox/static-keys.ts';
 import { wrongStaticKey } from '../../sandbox/wrong-key.ts';
 import { sealKeyId } from '../../archive/seal.ts';
 import { words } from '../../base/words.ts';
-import { readFactsAndKeys } from '../inspect/snapshot-facts.ts';
+import { readFactsAndKeys, type CoreEntries } from '../inspect/snapshot-facts.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 import { withEitherSeal, type SandboxSettings, type SealSettings } from './open-settings.ts';
 
@@ -57,10 +59,8 @@ export class KeyFinder {
   async find(backup: BackupToOpen, settings: SealSettings): Promise<FoundKeys> {
     const { seal, unsealKeys, disabled } = settings;
     if (seal?.type === 'static' && disabled === undefined) return staticKeys(settings);
-    const { facts, reader } = backup;
     const { signal } = this.#input;
-    const stored =
-      settings.stored ?? (await readFactsAndKeys(facts.key, await reader.read(facts.key, signal))).stored;
+    const stored = await this.#storedIn(backup, settings);
     const [rootKey, keyring] = [stored.get(STORED_ROOT_KEY), stored.get(KEYRING)];
     if (rootKey === undefined || keyring === undefined)
       throw new UnknownLayout('has no stored root key or no keyring where they are expected');
@@ -74,6 +74,22 @@ export class KeyFinder {
       if (asFailure(error).code === 'rehearsal-failed') await requireWhole(backup, signal);
       throw error;
     });
+  }
+
+  /**
+   * Finds the keys of a backup, and proves them on its beginning. The rest is read only if they fail.
+   * @throws {Failure} as {@link find}, also for a static seal
+   */
+  async prove(backup: BackupToOpen, settings: SealSettings): Promise<OpenedCore & Pick<FoundKeys, 'used'>> {
+    const stored = await this.#storedIn(backup, settings);
+    const { keys, used, ids = [] } = await this.find(backup, { ...settings, stored });
+    const core = openCore(stored, keys);
+    if (core !== undefined) return { ...core, used };
+    throw wrongStaticKey(await requireWhole(backup, this.#input.signal), ids);
+  }
+
+  async #storedIn({ facts: { key }, reader }: BackupToOpen, { stored }: SealSettings): Promise<CoreEntries> {
+    return stored ?? (await readFactsAndKeys(key, await reader.read(key, this.#input.signal))).stored;
   }
 
   async #combine(backup: BackupToOpen, given: UnsealKeys, stored: Buffer): Promise<Keys> {
@@ -126,6 +142,8 @@ function provenStaticKeys(used: SealSettings, stored: Buffer): FoundKeys {
 }
 
 /** Damage to the stored keys looks like a wrong key. */
-async function requireWhole({ facts, reader }: BackupToOpen, signal: AbortSignal): Promise<void> {
-  requireFacts(facts, await reader.verify(facts.key, { signal }));
+async function requireWhole({ facts, reader }: BackupToOpen, signal: AbortSignal): Promise<VerifiedArchive> {
+  const archive = await reader.verify(facts.key, { signal });
+  requireFacts(facts, archive);
+  return archive;
 }

@@ -1,5 +1,5 @@
 /** Opens backups to look into them: with the reader, and in a sandbox where the reader cannot. */
-import { NeedsUnsealKeys } from '../../api/unseal-keys.ts';
+import { NeedsUnsealKeys, NO_KEYS } from '../../api/unseal-keys.ts';
 import type { VerifiedArchive } from '../../archive/archive.ts';
 import { about, nameOf, withKey } from '../../archive/backup-names.ts';
 import { requireFacts, type BackupFacts } from '../../archive/facts.ts';
@@ -7,6 +7,7 @@ import type { OpenedBackup, Scope } from '../../archive/opened-backup.ts';
 import { borrow } from '../../base/borrow.ts';
 import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
 import { words, flag, note, warning, type Words } from '../../base/words.ts';
+import type { OpenedCore } from '../../reader/core.ts';
 import { UnknownLayout, WrongKey } from '../../reader/failures.ts';
 import { readBackup, type BackupInput } from '../../reader/read-backup.ts';
 import { readPair } from '../../reader/read-pair.ts';
@@ -27,6 +28,9 @@ type Read<T> = (backup: OpenedBackup) => Promise<T>;
 
 /** Opens a backup, and closes it when `read` is done. `read` must stay within the scope, and may be called more than once. */
 export type WithBackup = <T>(manifest: BackupFacts, scope: Scope, read: Read<T>) => Promise<T>;
+
+/** What keys that open a backup show of it. It is empty if a sandbox has proven them. */
+export type TriedKeys = Partial<OpenedCore>;
 
 /** What a {@link BackupOpener} works with. */
 export interface OpenerInput extends KeyFinderInput {
@@ -110,6 +114,20 @@ export class BackupOpener {
     );
   }
 
+  /** Proves that the keys open a backup. The reader needs only its beginning for that, so this does not verify it. */
+  async tryKeys(backup: BackupToOpen): Promise<TriedKeys> {
+    const opening = await this.#begin(backup);
+    return this.#readerOrSandbox<TriedKeys>(
+      [opening],
+      async () => {
+        const { used, ...core } = await this.#keys.prove(opening, opening.settings);
+        this.#warnOfDisabledSeal(opening, used);
+        return core;
+      },
+      (cause) => this.#inSandbox(opening, () => Promise.resolve({}), cause),
+    );
+  }
+
   async #begin(backup: BackupToOpen): Promise<Opening> {
     const settings = await this.#input.sealFor(backup.facts, backup.reader);
     if ((settings.seal ?? settings.unsealKeys) === undefined) throw sealed(backup.facts, settings);
@@ -181,9 +199,13 @@ export class BackupOpener {
     if (hasWarned) return;
     opening.hasWarned = true;
     warnOfForm(archive, log);
+    this.#warnOfDisabledSeal(opening, used);
+  }
+
+  #warnOfDisabledSeal({ facts }: Opening, used: SealSettings): void {
     const advice = disabledSealAdvice(used);
     if (advice !== undefined)
-      log(warning(`backup ${nameOf(facts.key)} does not open with the servers' seal: ${advice}`));
+      this.#input.log(warning(`backup ${nameOf(facts.key)} does not open with the servers' seal: ${advice}`));
   }
 }
 
@@ -205,6 +227,7 @@ function sealed({ key, seal }: BackupFacts, { threshold }: SealSettings): Failur
     about(key, words`needs the ${seal.type} seal of the cluster, and ${flag('seal-file')} is missing`),
     {
       hint: 'Name the configuration file of the servers, which has the stanza seal. Unseal and recovery keys do not open such a backup.',
+      reason: NO_KEYS,
     },
   );
 }

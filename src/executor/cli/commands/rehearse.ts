@@ -8,7 +8,8 @@ import { formatDuration } from '../../../base/units.ts';
 import { flag, joinWords, toned, words, type Words } from '../../../base/words.ts';
 import type { Rehearsal } from '../../inspect/examine-sandbox.ts';
 import { markRehearsed, verifyOlder } from '../../operations/verify/older.ts';
-import { nameOf } from '../../../archive/backup-names.ts';
+import { sealSettings } from '../../config/sandbox.ts';
+import { about, nameOf } from '../../../archive/backup-names.ts';
 import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
 import { isForeignKey } from '../../../archive/keys.ts';
 import { rehearse, type RehearsalResult } from '../../operations/rehearse/rehearse.ts';
@@ -79,9 +80,7 @@ export const rehearseCommand: Command = {
       if (asFailure(error).code !== 'object-missing') throw error;
       return { rehearsal: undefined, failure: asFailure(error) };
     });
-    if (tried.failure === undefined && tried.rehearsal !== undefined && tried.rehearsal.level < 3)
-      requireNoSecret(settings, tried.rehearsal.why ?? 'it stayed sealed');
-    const { rehearsal, failure } = await withOlder(tried, source, input);
+    const { rehearsal, failure } = await withOlder(judgeSealed(tried, input), source, input);
     const listed = needsInventory(selector, input) ? source.repository : undefined;
     const inventory = await readInventory(listed, { ...selector, now: now() }, signal);
     const text = describeRun(rehearsal, failure);
@@ -93,6 +92,31 @@ export const rehearseCommand: Command = {
 type Tried = Pick<RehearsalResult, 'failure'> & {
   readonly rehearsal: RehearsalResult['rehearsal'] | undefined;
 };
+
+/**
+ * A sandbox that stays sealed passes only if the user has asked for no more. Jobs are exempt: the operator reports their level as a
+ * condition, while a script sees only the exit code.
+ */
+function judgeSealed(tried: Tried, { settings, env }: CommandInput): Tried {
+  const { rehearsal, failure } = tried;
+  if (failure !== undefined || rehearsal === undefined || rehearsal.level >= 3) return tried;
+  requireNoSecret(settings, rehearsal.why ?? 'it stayed sealed');
+  // The configuration of servers with a Shamir seal has no key.
+  const hasKeys = (settings.unsealKeysFile ?? sealSettings(settings, env).seal) !== undefined;
+  if (!hasKeys || settings.jobName !== undefined) return tried;
+  const [given, needed] =
+    rehearsal.reason === 'ShamirSeal'
+      ? [
+          words`the seal in ${flag('seal-file')} does`,
+          words`It has a Shamir seal: give its unseal keys with ${flag('unseal-keys-file')}.`,
+        ]
+      : [
+          words`the keys in ${flag('unseal-keys-file')} do`,
+          words`It has no Shamir seal, and recovery keys open no backup: give the configuration of the servers with ${flag('seal-file')}.`,
+        ];
+  const message = about(rehearsal.key, words`${given} not open it`);
+  return { rehearsal, failure: new Failure('rehearsal-failed', message, { hint: needed }) };
+}
 
 /** Follows a rehearsal: marks the backups that it found damaged or, if the latest has passed, verifies an older one. */
 async function withOlder(
@@ -114,10 +138,7 @@ function mayUnseal({ sealFile, unsealKeysFile }: Settings): boolean {
   return (sealFile ?? unsealKeysFile) !== undefined || process.stdin.isTTY;
 }
 
-/**
- * Fails if a known secret is to be read from a sealed sandbox. Jobs are exempt: the operator reports their level as a condition,
- * while a script sees only the exit code.
- */
+/** Fails if a known secret is to be read from a sealed sandbox, except in a Job. */
 function requireNoSecret({ knownSecret, jobName }: Settings, cause: Words): void {
   if (knownSecret === undefined || jobName !== undefined) return;
   throw new Failure(

@@ -19,6 +19,7 @@ import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../b
 import { factsOf, type BackupSource } from '../backup-source.ts';
 import {
   LOCATION_SETTINGS,
+  OPEN_SETTINGS,
   SERVER_SETTINGS,
   STORE_SETTINGS,
   type Command,
@@ -28,6 +29,7 @@ import {
 import { restoreAndRecord, type Tracking } from '../../operations/restore/track.ts';
 import { nextSteps, refuseLatest, undoCommand } from '../restore-advice.ts';
 import { obtainConsent } from '../restore-consent.ts';
+import { tryKeys, type KeyTrial } from '../restore-keys.ts';
 import { restoredResult } from '../restore-result.ts';
 import { cloneWarning, describePlan, type RestorePlan } from '../../operations/restore/plan.ts';
 import {
@@ -48,13 +50,14 @@ export const restoreCommand: Command = {
   details:
     'The backup is verified before any of it is sent. On a terminal the command shows what is lost, asks, and backs up the ' +
     'current data first. Give the addresses of all servers: it waits for each, and names the standbys that you have to restart. ' +
-    'Afterwards tokens and policies are those of the backup.',
+    'Afterwards tokens, policies and keys are those of the backup. With --unseal-keys-file or --seal-file, nothing is sent unless those open it.',
   argument: BACKUP_ARGUMENT,
   settings: [
     ...SERVER_SETTINGS,
     ...STORE_SETTINGS,
     ...LOCATION_SETTINGS,
     ...LATEST_SETTINGS,
+    ...OPEN_SETTINGS,
     'test',
     'takeOver',
   ],
@@ -83,6 +86,10 @@ export const restoreCommand: Command = {
       command: 'backup-executor restore --config bao.yaml --dry-run',
     },
     { comment: 'Show the same for a snapshot file', command: 'backup-executor restore ./any.snap --dry-run' },
+    {
+      comment: 'Restore a backup from before a rekey, once its unseal keys are proven',
+      command: 'backup-executor restore kqzmtbxw --config bao.yaml --force --unseal-keys-file=old-keys.txt',
+    },
     {
       comment: 'Restore the last backup before an accident',
       command: 'backup-executor restore --config bao.yaml --before 2026-12-18T09:30:00Z',
@@ -116,8 +123,10 @@ export const restoreCommand: Command = {
         signal,
       };
       const plan = await planRestore(restore);
-      if (options.dryRun === true) return await dryRun(input, restore, plan);
-      return await replace(input, restore, plan, { ...stated, destination });
+      const trial = await tryKeys(input, { facts, reader: repository }, restore.side.sealType === 'shamir');
+      const prepared = { restore, plan, trial };
+      if (options.dryRun === true) return await dryRun(input, prepared);
+      return await replace(input, prepared, { ...stated, destination });
     };
     return await withBackup(input, use, {
       refusal: refuseLatest,
@@ -127,29 +136,46 @@ export const restoreCommand: Command = {
   },
 };
 
+/** A restore that has passed all checks which need no consent. */
+interface Prepared {
+  readonly restore: RestoreInput;
+  readonly plan: RestorePlan;
+  readonly trial: KeyTrial;
+}
+
+function planText(input: CommandInput, { plan, trial }: Prepared): Words {
+  return describePlan(plan, { undo: undoOf(input), tried: trial.words }, input.now());
+}
+
+/** What a run without a terminal logs of its plan. A Job cannot be given keys. */
+function logLines({ settings }: CommandInput, { restore, plan, trial }: Prepared): Words[] {
+  const lacksKeys = restore.force && settings.jobName === undefined;
+  return [
+    ...plan.waived.lines.map((line) => warning(`--force: ${line}`)),
+    ...describeKeyChanges(plan.keys).map((line) => note(line)),
+    ...(trial.opened ? [trial.words] : lacksKeys ? [warning(trial.words)] : []),
+  ];
+}
+
 /** Shows the plan, asks on a terminal, and restores. */
 async function replace(
   input: CommandInput,
-  restore: RestoreInput,
-  plan: RestorePlan,
+  prepared: Prepared,
   { destination, ...stated }: ReturnType<typeof statedBy> & { readonly destination: Repository | undefined },
 ): Promise<CommandResult> {
   const { log, now } = input;
+  const { restore, plan, trial } = prepared;
   const isShown = process.stdin.isTTY;
-  if (isShown) {
-    await requirePermission(restore);
-    log(words`\n${describePlan(plan, undoOf(input), now())}`);
-  } else {
-    for (const line of plan.waived.lines) log(warning(`--force: ${line}`));
-    for (const line of describeKeyChanges(plan.keys)) log(note(line));
-  }
-  for (const line of warningsOf(plan, restore)) log(line);
+  if (isShown) await requirePermission(restore);
+  const summary = isShown ? [words`\n${planText(input, prepared)}`] : logLines(input, prepared);
+  for (const line of [...summary, ...warningsOf(plan, restore)]) log(line);
   const preRestoreBackup = isShown ? await askAndBackUp(input, restore, destination) : undefined;
   const undo = preRestoreBackup && undoCommand(preRestoreBackup, input, plan, restore.cluster.addresses);
   const tracking = { ...stated, repository: stated.isTest ? undefined : destination, now, undo };
   try {
     const { cluster, hasTakenOver } = await restoreAndRecord(restore, plan, tracking);
-    const result = restoredResult(plan, cluster, { preRestoreBackup, undo });
+    const keysTried = trial.opened !== undefined;
+    const result = restoredResult(plan, cluster, { preRestoreBackup, undo, keysTried });
     return { ...result, text: joinWords([result.text, ...nextSteps(input, plan, hasTakenOver)], '\n') };
   } catch (error) {
     const failure = asFailure(error);
@@ -213,7 +239,8 @@ function undoOf({ options, settings }: CommandInput): string {
     : 'not possible: without a terminal the current data is not backed up first';
 }
 
-async function dryRun(input: CommandInput, restore: RestoreInput, plan: RestorePlan): Promise<CommandResult> {
+async function dryRun(input: CommandInput, prepared: Prepared): Promise<CommandResult> {
+  const { restore, plan, trial } = prepared;
   await requirePermission(restore);
   const { backup, archive, target, waived, keys } = plan;
   const checked = restore.force
@@ -221,10 +248,18 @@ async function dryRun(input: CommandInput, restore: RestoreInput, plan: RestoreP
     : 'The backup has passed the checks, but OpenBao checks the seal key only when it receives the backup.';
   const verified = { key: backup.key, sealKeyId: archive.sealKeyId, rootSealKeyId: rootSealKeyOf(archive) };
   return {
-    data: { dryRun: true, verified, target, waived: waived.kinds, keys, steps: plan.steps.kinds },
+    data: {
+      dryRun: true,
+      verified,
+      target,
+      waived: waived.kinds,
+      keys,
+      keysTried: trial.opened !== undefined,
+      steps: plan.steps.kinds,
+    },
     text: joinWords(
       [
-        describePlan(plan, undoOf(input), input.now()),
+        planText(input, prepared),
         ...warningsOf(plan, restore),
         '',
         `Dry run: nothing was restored. ${checked}`,

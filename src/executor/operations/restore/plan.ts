@@ -39,8 +39,13 @@ export interface RestorePlan {
 /**
  * What a restore would do, to read before agreeing.
  * @param undo how to get the current data back
+ * @param tried what became of the user's keys
  */
-export function describePlan(plan: RestorePlan, undo: string, now: Date): Words {
+export function describePlan(
+  plan: RestorePlan,
+  { undo, tried }: { readonly undo: string; readonly tried: Words },
+  now: Date,
+): Words {
   const { target, waived, keys, steps, backup } = plan;
   const ofKeys = describeKeyChanges(keys);
   const lines = [
@@ -49,7 +54,7 @@ export function describePlan(plan: RestorePlan, undo: string, now: Date): Words 
     `Server  ${target.address} (version ${target.version}, cluster ${target.clusterId ?? 'unknown'})`,
     ...describeBackup(plan, now),
     `Lost    ${lossOf(target, backup)}`,
-    ...section('Keys', ofKeys.length === 0 ? ['stay as they are'] : ofKeys),
+    ...section('Keys', [...(ofKeys.length === 0 ? ['No key changes.'] : ofKeys), tried]),
     ...section('Forced', waived.lines),
     `Undo    ${undo}`,
     ...steps.lines.map((line, index) => `${index === 0 ? 'Then' : '    '}    ${index + 1}. ${line}`),

@@ -1,0 +1,24 @@
+import { Keyring, type Keys } from './keys.ts';
+import { NamespaceStorage } from './namespace-storage.ts';
+import { asAuditDevice, type AuditDevice } from './tables.ts';
+import { Unpacker } from './unpacker.ts';
+
+/** What the beginning of a snapshot shows to the right keys. */
+export interface OpenedCore {
+  readonly keyring: Keyring;
+  readonly auditDevices: readonly AuditDevice[];
+}
+
+/**
+ * Decrypts the keyring and the audit devices of a snapshot. Nothing here verifies it.
+ * @param entries those below `core/` with the keys and the tables of audit devices
+ * @returns undefined if the keys are wrong
+ * @throws {Failure} `UnknownLayout`, or `snapshot-unproven` for a table that the keyring does not decrypt
+ */
+export function openCore(entries: ReadonlyMap<string, Buffer>, keys: Keys): OpenedCore | undefined {
+  const keyring = Keyring.open(entries, keys);
+  if (keyring === undefined) return undefined;
+  const storage = new NamespaceStorage('', () => keyring, new Unpacker());
+  for (const [key, value] of entries) storage.entries.set(key, value);
+  return { keyring, auditDevices: Array.from(storage.table('audit').values(), asAuditDevice) };
+}
