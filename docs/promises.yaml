@@ -120,6 +120,9 @@ NODE-1: While a majority of members lives, no acknowledged write is lost to a de
 NODE-2: A member on a dead node delays no backup, and a scheduled backup that dies with its node is repeated.
 NODE-3: A drain takes one member at a time, and waits while another one is down.
 NODE-4: After the loss of two nodes, rescue continues from the survivor, and nodes that return during or after it do no harm.
+AUDIT-1: A restore and initFrom replace nothing while no member could lead with the backup's audit devices, name the fix, and continue after it.
+AUDIT-2: BackupRestorable is False while no member could lead with the audit devices of the latest backup.
+AUDIT-3: With keys, the plan of a restore lists the backup's audit devices, and no credential of theirs. Without keys, it says that there are some.
 READY-1: A leader that fails requests shows in Ready and in status within two minutes, with the server's error.
 READY-2: A change of audit devices that cannot work is refused before a member is replaced.
 READY-3: A hand-over that fails stops the rollout, leaves the working member running, and names the change to undo.

@@ -64,6 +64,9 @@ test('a static seal opens the sandbox, in which a known secret is read; a damage
     inventory: { count: 1 },
     rehearsal: { program: expect.stringMatching(/^OpenBao 2\./) },
   });
+  expect(whole.rehearsal?.auditDevices).toEqual([
+    { path: 'main', type: 'file', file: '/tmp/audit.log', digest: expect.any(String) },
+  ]);
   expect(whole.rehearsal?.notTried).toEqual([
     'audit devices: main/ (/tmp/audit.log)',
     'sealed or locked namespaces: team/',

@@ -106,6 +106,7 @@ const EXTERNAL_FIXES: typeof FIXES = {
 /** For `BackupRestorable`, whose reasons have other fixes than those with the same name above. */
 const REHEARSAL_FIXES: typeof FIXES = {
   BackupDamaged: [backUp, rehearse],
+  AuditDeviceMisfit: [backUp, edit],
   OlderBackupDamaged: [rehearse],
   RehearsalFailed: [rehearse],
   TooOld: [rehearse],

@@ -32,6 +32,7 @@ function actionFor(init: Condition, subject: Subject): Action {
   const { cluster } = subject.names;
   if (isInitProgressing(init)) return action('waitUntilReady', { cluster });
   if (awaitsSealKey(init)) return loadKeyFile(subject);
+  if (init.reason === 'AuditDeviceMisfit') return action('edit', { kind: 'openbaocluster', name: cluster });
   if (init.reason === 'RestoreFailed')
     return action('describe', { kind: 'openbaorestore', name: initRestoreName(cluster) });
   // Older operators report no candidates, and the oldest no awaitsChoice, but their message has the command.

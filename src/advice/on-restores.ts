@@ -1,7 +1,7 @@
 import type { OpenBaoRestore } from '../api/restore.ts';
 import { regularBackups } from '../health/history.ts';
 import type { Stored } from '../kube/object.ts';
-import { hasEnded, isRestoreOf, restoreAfter } from '../model/restores.ts';
+import { auditWaitIn, hasEnded, isRestoreOf, restoreAfter } from '../model/restores.ts';
 import { action } from './actions.ts';
 import type { Advice } from './advice.ts';
 import { restoreOffer } from './choices.ts';
@@ -42,12 +42,11 @@ export function adviceOnRestores(subject: Subject): Advice[] {
   if (restore === undefined || (phase !== 'Unknown' && waitingForUser !== true)) return [];
   const { name } = restore.metadata;
   const problem = phase === 'Unknown' ? 'may not have succeeded' : 'is waiting for you';
-  return [
-    {
-      says: `The restore ${name} ${problem}: ${message}`,
-      actions: [action('describe', { kind: 'openbaorestore', name })],
-    },
-  ];
+  const next =
+    auditWaitIn(restore) === 'spec'
+      ? action('edit', { kind: 'openbaocluster', name: subject.names.cluster })
+      : action('describe', { kind: 'openbaorestore', name });
+  return [{ says: `The restore ${name} ${problem}: ${message}`, actions: [next] }];
 }
 
 /** A store does not learn of every restore, so only a backup makes the restored data the latest. */

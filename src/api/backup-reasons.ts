@@ -76,6 +76,9 @@ export const BACKUP_CONDITIONS = {
         'The last rehearsal failed. The message has its [failure code](failure-codes.md#failure-codes) and the fix.',
       SealKeyMissing:
         'The latest backup needs a seal key that the cluster does not have. See `BackupHealthy`.',
+      AuditDeviceMisfit:
+        'No member could lead with the [audit devices](../outage/restore.md#audit-devices) of the latest backup and the present spec. ' +
+        'Back up now, or change the spec as the message says.',
       PodStuck:
         'The pod of a rehearsal cannot start: quota, disk space or image. See the message, or set `rehearsal.resources`.',
       TooOld: 'The last rehearsal is older than `rehearsal.schedule` or `afterBackups` allow.',

@@ -1,5 +1,6 @@
 import { wouldDeleteSchema } from './would-delete.ts';
 import * as z from 'zod';
+import { auditDeviceSchema } from './audit-device.ts';
 import { choiceSchema } from './candidates.ts';
 import { keyChangesSchema } from './key-changes.ts';
 import { lossListSchema } from './losses.ts';
@@ -157,6 +158,8 @@ const rehearsalSchema = z.object({
   repaired: z.array(z.string()).readonly().optional(),
   /** What a real restore needs and the sandbox did not try, such as audit devices. */
   notTried: z.array(z.string()).readonly().optional(),
+  /** The audit devices of the backup. Missing if they were not read or are too many, and from older executors. */
+  auditDevices: z.array(auditDeviceSchema).readonly().optional().catch(undefined),
   /** Product and version of the sandbox, such as `OpenBao 2.6.2`. */
   program: z.string().optional(),
   /** ID of an earlier seal key that encrypts the backup's root key. A restore needs it too. */
@@ -249,6 +252,7 @@ const resultSchema = z.looseObject({
       shares: z.string().optional(),
       hasLegacySeal: z.boolean().optional(),
       clusterId: z.string().optional(),
+      hasAuditDevices: z.boolean().optional(),
     })
     // For the comparison with kept disks. `members` are IDs, and missing from older executors.
     .extend({
@@ -264,6 +268,8 @@ const resultSchema = z.looseObject({
     .extend({ doubt: doubtSchema.optional() })
     .optional()
     .catch(undefined),
+  /** For `read-audit-devices` and `restore --dry-run`: all audit devices of the backup. Missing if they were not read. */
+  auditDevices: z.array(auditDeviceSchema).readonly().optional().catch(undefined),
   /** For a failed `verify latest`: set if the location has no trace of any backup. Missing from older executors. */
   unused: z.boolean().optional().catch(undefined),
   /** For a failed `verify latest`: set if there are several candidates, of which one has to be named. Missing from older executors. */

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { auditDeviceSchema } from './audit-device.ts';
 import { choiceSchema } from './candidates.ts';
 import { keyChangesSchema } from './key-changes.ts';
 import type { OpenBaoCluster } from './cluster/resource.ts';
@@ -28,7 +29,7 @@ export const restoreSpecSchema = withRules(
       .default(false)
       .describe(
         'Restore even if the backup needs another seal, or was made by Vault or a newer OpenBao. Without the key of that seal the cluster will ' +
-          'be sealed. A backup of OpenBao never goes into Vault.',
+          'be sealed. A backup of OpenBao never goes into Vault, and its audit devices always have to fit.',
       ),
     jwtAuthRole: nonEmptyText(
       'Role of the JWT auth method to log in with. Needed only if the operator itself has no access to OpenBao.',
@@ -85,6 +86,14 @@ export type RestoreRefusal = z.output<typeof refusalSchema>;
 /** The backups of a {@link RestoreRefusal}. */
 export type RestoreChoice = Omit<RestoreRefusal, 'cause'>;
 
+const auditSchema = z.object({
+  devices: z.array(auditDeviceSchema).optional().describe('All of them. Absent if they were not read.'),
+  notChecked: z.string().optional().describe('What could not be checked, and why. The restore goes on.'),
+});
+
+/** What a restore knows about the audit devices of its backup. */
+export type RestoreAudit = z.output<typeof auditSchema>;
+
 /** `status` of an OpenBaoRestore. */
 export const restoreStatusSchema = z.object({
   ...commonStatus,
@@ -107,7 +116,7 @@ export const restoreStatusSchema = z.object({
   waitingForUser: z
     .boolean()
     .optional()
-    .describe('True while the restore waits for you to run the command in the message.'),
+    .describe('True while the restore waits for you to do what the message says.'),
   failureCode: z
     .string()
     .optional()
@@ -132,6 +141,9 @@ export const restoreStatusSchema = z.object({
   keys: keyChangesSchema
     .optional()
     .describe('The keys that the restore has put back. Older executors do not report them.'),
+  audit: auditSchema
+    .optional()
+    .describe('The audit devices of the backup. The restore waits until the members can lead with them.'),
   snapshot: z
     .string()
     .optional()

@@ -79,7 +79,14 @@ function generate(random: Random): { state: Buffer; expected: StateSummary } {
   const lasting = { ...contents, entries: engines.reduce((sum, engine) => sum + engine.lasting, policies) };
   return {
     state: Buffer.concat(state),
-    expected: { contents, lasting, engines: byId(engines), sealableNamespaces, rootKeyId },
+    expected: {
+      contents,
+      lasting,
+      engines: byId(engines),
+      sealableNamespaces,
+      rootKeyId,
+      hasAuditDevices: false,
+    },
   };
 }
 

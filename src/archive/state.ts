@@ -1,3 +1,4 @@
+import { listsAuditDevices } from './audit-tables.ts';
 import { Census, type EngineContents, type StateContents } from './census.ts';
 import { hasAt } from './key-patterns.ts';
 import { bytesField, varintAt } from './protobuf.ts';
@@ -33,6 +34,7 @@ export interface StateSummary {
   readonly sealableNamespaces?: number;
   /** The seal key that encrypts the stored root key, if the seal names it. */
   readonly rootKeyId?: string;
+  readonly hasAuditDevices?: boolean;
 }
 
 /** Reads the entries of `state.bin`: length-prefixed protobuf messages. Values are encrypted and skipped. */
@@ -42,6 +44,7 @@ export class StateReader {
   #kept = Buffer.alloc(0);
   #skip = 0;
   #rootKeyId: string | undefined;
+  #hasAuditDevices = false;
   #isKnown = true;
 
   /** @param onKey is called with each key, which it may change without changing its length */
@@ -61,7 +64,11 @@ export class StateReader {
     if (contents === undefined) return {};
     const { lasting, engines, sealableNamespaces } = this.#census;
     const rootKeyId = this.#rootKeyId;
-    return { contents, lasting, engines, sealableNamespaces, ...(rootKeyId !== undefined && { rootKeyId }) };
+    return {
+      ...{ contents, lasting, engines, sealableNamespaces },
+      ...(rootKeyId !== undefined && { rootKeyId }),
+      hasAuditDevices: this.#hasAuditDevices,
+    };
   }
 
   /** Takes the next bytes. Returns those that are processed; the rest comes with the next call. */
@@ -81,6 +88,7 @@ export class StateReader {
         if (entry.end > bytes.length) break;
         this.#rootKeyId = sealKeyId(valueOfEntry(bytes, entry));
       }
+      if (listsAuditDevices(entry.key, entry.end - entry.keyEnd)) this.#hasAuditDevices = true;
       this.#census.add(entry.key);
       this.#onKey(entry.key);
       at = Math.min(entry.end, bytes.length);

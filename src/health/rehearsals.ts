@@ -4,6 +4,8 @@ import type { ReportedRehearsal } from '../api/report.ts';
 import { sentence } from '../base/failure.ts';
 import { formatDuration } from '../base/units.ts';
 import type { Finding } from '../kube/conditions.ts';
+import type { AuditSetUp } from '../model/audit-fit.ts';
+import { latestAuditMisfit } from './backup-audit.ts';
 import type { BackupStatus } from './history.ts';
 import { unusableBackup } from './losses.ts';
 import { lateFrom, scheduleProblem } from './schedule.ts';
@@ -80,6 +82,8 @@ export interface Evidence {
   /** Why a rehearsal that should have started has not. */
   readonly stuck: string | undefined;
   readonly sealKeys: SealKeys;
+  /** What members get from the spec; undefined for external servers. */
+  readonly auditSetUp?: AuditSetUp | undefined;
   /** Whether `spec.paused` keeps rehearsals from starting. */
   readonly isPaused: boolean;
   readonly now: Date;
@@ -101,6 +105,7 @@ export function restorableFinding(
     because('PodStuck', seen.stuck),
     lastFailure && because(failureReason(lastFailure), `${lastFailure.job}: ${sentence(lastFailure)}`),
     unusableBackup(status),
+    because('AuditDeviceMisfit', seen.auditSetUp && latestAuditMisfit(status, seen.auditSetUp)),
     because('TooOld', seen.isPaused ? undefined : overdue(status, rehearsal, seen.now)),
   ].find((found) => found !== undefined);
   if (obstacle !== undefined) return { type, status: 'False', ...obstacle };

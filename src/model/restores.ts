@@ -69,6 +69,15 @@ export function isInitRestore({ metadata }: Pick<OpenBaoRestore, 'metadata'>): b
   return metadata.annotations?.[INIT_INPUTS] !== undefined;
 }
 
+/**
+ * What a restore waits for that has found the cluster unfit for the audit devices of its backup: a change of the spec, or members
+ * that run it. It is `Pending` again then, so that members can be replaced.
+ */
+export function auditWaitIn({ status }: Pick<OpenBaoRestore, 'status'>): 'spec' | 'members' | undefined {
+  if (status?.phase !== 'Pending' || (status.audit?.devices ?? []).length === 0) return undefined;
+  return status.waitingForUser === true ? 'spec' : 'members';
+}
+
 /** Lists the OpenBaoRestores of a namespace. */
 interface RestoreSource {
   readonly restores: { list(namespace: string): Stored<OpenBaoRestore>[] };

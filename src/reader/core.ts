@@ -1,6 +1,6 @@
+import { summarizeAuditDevice, type AuditDevice } from '../api/audit-device.ts';
 import { Keyring, type Keys } from './keys.ts';
 import { NamespaceStorage } from './namespace-storage.ts';
-import { asAuditDevice, type AuditDevice } from './tables.ts';
 import { Unpacker } from './unpacker.ts';
 
 /** What the beginning of a snapshot shows to the right keys. */
@@ -20,5 +20,5 @@ export function openCore(entries: ReadonlyMap<string, Buffer>, keys: Keys): Open
   if (keyring === undefined) return undefined;
   const storage = new NamespaceStorage('', () => keyring, new Unpacker());
   for (const [key, value] of entries) storage.entries.set(key, value);
-  return { keyring, auditDevices: Array.from(storage.table('audit').values(), asAuditDevice) };
+  return { keyring, auditDevices: Array.from(storage.table('audit').values(), summarizeAuditDevice) };
 }

@@ -48,6 +48,8 @@ const mountSchema = z.object({
   uuid: z.string().min(1),
   /** The folder of KV version 2, below that of `uuid`. */
   backend_aware_uuid: z.string().default(''),
+  /** For an audit device: whether a configuration has added it. */
+  table: z.string().default(''),
   namespace_id: z.string().default(''),
   /** It is being disabled or moved. */
   tainted: z.boolean().default(false),

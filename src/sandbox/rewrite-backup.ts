@@ -1,13 +1,12 @@
 import { createHash } from 'node:crypto';
 import { parseJson } from '../base/json.ts';
 import type { VerifiedArchive } from '../archive/archive.ts';
+import { AUDIT_TABLES } from '../archive/audit-tables.ts';
 import { StateReader } from '../archive/state.ts';
 import { TAR_BLOCK, tarFile, tarHeader } from '../archive/tar-header.ts';
 import { EntryPicker, KEY_ENTRIES } from './core-entries.ts';
 import type { BackupPiece } from './unpack-backup.ts';
 
-/** Audit devices come with the data. OpenBao does not respond if it can write to none of them, so a sandbox must not find any. */
-export const AUDIT_TABLES: readonly string[] = ['core/audit', 'core/local-audit'];
 /** Rate limits would throttle the reads of a sandbox. */
 const RATE_LIMITS = 'sys/quotas/rate-limit/';
 const PLUGIN = /^core\/plugin-catalog\/(?:auth|database|secret)\/([^/]+)/;
@@ -75,6 +74,7 @@ class Rewriter {
   readonly #plugins = new Set<string>();
   readonly #state = new StateReader((key) => {
     const name = key.toString();
+    // OpenBao does not respond if it can write to none of its audit devices, so a sandbox must not find any.
     // Rename in place: OpenBao ignores unknown keys, and removing an entry would change the announced size.
     if (AUDIT_TABLES.includes(name)) key.write('x', key.length - 1);
     if (name.startsWith(RATE_LIMITS)) key.write('x', RATE_LIMITS.length - 2);

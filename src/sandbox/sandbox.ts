@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { AuditDevice } from '../api/audit-device.ts';
 import type { UnsealKeys } from '../api/unseal-keys.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import type { Health, OpenBaoNode } from '../openbao/node.ts';
@@ -57,10 +58,10 @@ export interface Sandbox {
   /** Names of the backup's external plugins, which the sandbox does not run. */
   readonly plugins: readonly string[];
   /**
-   * Describes the backup's audit devices, which the sandbox does not use. Call it last: the sandbox cannot be read afterwards.
+   * Reads the backup's audit devices, which the sandbox does not use. Call it last: the sandbox cannot be read afterwards.
    * @returns undefined if there are some, and they cannot be read
    */
-  readonly auditDevices: () => Promise<readonly string[] | undefined>;
+  readonly readAuditDevices: () => Promise<readonly AuditDevice[] | undefined>;
   readonly close: () => Promise<void>;
 }
 
@@ -131,7 +132,7 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
   const { server, archive, setup, added, open } = await loaded;
   const { node } = server;
   if (open !== undefined) await requireAnyEngine({ node, token: open.token, signal }, archive);
-  const auditDevices = async (): Promise<string[] | undefined> => {
+  const auditDevices = async (): Promise<AuditDevice[] | undefined> => {
     if (usedAuditTables(setup.coreEntries).length === 0) return [];
     const entries = Buffer.concat([setup.coreEntries, added]);
     const devices = await (open &&
@@ -140,7 +141,14 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
     return devices;
   };
   const kept = resources.move();
-  return { archive, node, open, plugins: setup.plugins, auditDevices, close: () => kept.disposeAsync() };
+  return {
+    archive,
+    node,
+    open,
+    plugins: setup.plugins,
+    readAuditDevices: auditDevices,
+    close: () => kept.disposeAsync(),
+  };
 }
 
 /** The recovery key of the empty server goes into the data, where it makes a root token. */

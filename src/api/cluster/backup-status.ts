@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { auditDeviceSchema } from '../audit-device.ts';
 import { choiceSchema } from '../candidates.ts';
 import { lossListSchema } from '../losses.ts';
 import { tokenEndSchema } from '../token-end.ts';
@@ -181,6 +182,15 @@ export const backupStatusSchema = z.object({
   count: count.optional().describe('Number of backups in the bucket.'),
   bytes: count.optional().describe('Total size in bytes.'),
   recent: z.array(backupMade).optional().describe('Latest backups, newest first.'),
+  audit: z
+    .object({
+      backup: z.string().describe('Its object key.'),
+      devices: z.array(auditDeviceSchema).describe('Its audit devices.'),
+    })
+    .optional()
+    .describe(
+      'With rehearsals: the audit devices of the latest backup, as the members had them or as a rehearsal has read them.',
+    ),
   loginAudience: z
     .string()
     .optional()

@@ -107,6 +107,8 @@ export const INIT_CONDITIONS = {
       SourceInUse:
         'The old cluster [still makes backups](../outage/rebuild.md#the-same-manifest-in-two-places).',
       Restoring: 'The first member starts, and the OpenBaoRestore `<cluster>-init` gives it the data.',
+      AuditDeviceMisfit:
+        'That restore waits until the spec fits the [audit devices](../outage/restore.md#audit-devices) of the backup. The message names the field.',
       RestoreFailed: 'That restore has failed. The message has the cause. It is retried.',
       Restored: 'The cluster has started with the backup in `status.initFrom`.',
       StartedEmpty: 'The cluster has started without a backup.',

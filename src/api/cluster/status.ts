@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { auditDeviceSchema } from '../audit-device.ts';
 import { productSchema } from '../product.ts';
 import { commonStatus } from '../condition.ts';
 import { backupStatusSchema, count, time } from './backup-status.ts';
@@ -53,10 +54,9 @@ const servedSpec = z.object({
   fields: z.record(z.string(), z.string()).describe('Digests of the fields that shape the members.'),
   auditDevices: z
     .array(
-      z.object({
-        path: z.string().describe('Name of the device.'),
-        digest: z.string().describe('Digest of its settings.'),
+      auditDeviceSchema.pick({ path: true, digest: true }).extend({
         file: z.string().optional().describe('Its file, if that is on a volume of the spec.'),
+        variables: z.array(z.string()).optional().describe('The variables of spec.env that it reads.'),
       }),
     )
     .optional()

@@ -1,22 +1,20 @@
 import { desired, type Desired } from '../../kube/apply.ts';
 import { CronJob } from '../../kube/kinds.ts';
-import { imageIn } from '../../model/server-pod.ts';
 import { readerCronJob } from '../manifests/rehearsal-cron-job.ts';
 import type { ReadContext } from '../model/context.ts';
-import { wantedImage } from '../model/settings.ts';
-import { executorInput } from './backup/objects.ts';
+import { executorInput, serverImage } from './backup/objects.ts';
 
 /**
  * What `recover` and `compare` need where rehearsals do not provide it. External servers get nothing: only `spec.backup.rehearsal` can
  * name their seal.
  */
 export function readerObjects(ctx: ReadContext): Desired[] {
-  const { operator, cluster, names, sets, spec } = ctx;
+  const { operator, cluster, names, spec } = ctx;
   const { backup } = spec;
   if (backup === undefined || backup.rehearsal !== undefined || spec.external !== undefined) return [];
   const { lastSuccess, recent = [] } = cluster.status?.backup ?? {};
   const { bytes } = lastSuccess ?? recent[0] ?? {};
-  const server = imageIn(sets.active) ?? wantedImage(spec, operator.settings);
+  const server = serverImage(ctx);
   // The spec has not asked for it, so a quota that refuses it must not change a condition.
   const refused: Desired['refused'] = (err) =>
     operator.log.warn({ err, cluster: names.cluster }, `Kubernetes rejected the CronJob ${names.reader}`);

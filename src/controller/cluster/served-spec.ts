@@ -3,7 +3,7 @@ import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { ServedSpec } from '../../api/cluster/status.ts';
 import { digestOf } from '../../base/digest.ts';
 import { firstNames } from '../../base/first-names.ts';
-import { auditDevicesOf } from '../model/audit-devices.ts';
+import { servedAuditDevices } from '../../model/audit-fit.ts';
 import type { ReadContext } from '../model/context.ts';
 
 /** Fields that do not change how a member runs. */
@@ -22,12 +22,7 @@ const UNRELATED: ReadonlySet<string> = new Set<keyof ClusterSpec>([
 
 /** What is stored of a spec. Values may be secret, so it has only their digests. */
 export function servedSpecOf(spec: ClusterSpec): ServedSpec {
-  const auditDevices = auditDevicesOf(spec).map(({ path, digest, file, isWritable }) => ({
-    path,
-    digest,
-    ...(isWritable && { file }),
-  }));
-  return { fields: digestsOf(spec), auditDevices };
+  return { fields: digestsOf(spec), auditDevices: servedAuditDevices(spec) };
 }
 
 function digestsOf({ configuration = {}, ...spec }: ClusterSpec): Record<string, string> {

@@ -25,7 +25,14 @@ function rehearsalOf(spec: object, rehearsal: object = {}, bytes?: number) {
   const { env = [], volumeMounts = [] } = container ?? {};
   const variables = Object.fromEntries(env.map(({ name, value }) => [name, value]));
   const mounts = Object.fromEntries(volumeMounts.map(({ name, mountPath }) => [mountPath, name]));
-  return { cronJob, pod, container, variables, mounts, account: rehearsalAccount(input) };
+  return {
+    cronJob,
+    pod,
+    container,
+    variables,
+    mounts,
+    account: rehearsalAccount(input.names, input.rehearsal),
+  };
 }
 
 test('REH-2: a rehearsal has neither a login to the cluster, nor its addresses, nor a token of Kubernetes', () => {

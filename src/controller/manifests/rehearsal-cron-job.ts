@@ -1,5 +1,5 @@
 import { withDigest } from '../model/job-digest.ts';
-import { rehearsalSchema } from '../../api/cluster/rehearsal.ts';
+import { rehearsalSchema, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
 import { SERVER_ENV } from '../../api/sandbox.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import type { CronJob, Job, ServiceAccount } from '../../kube/kinds.ts';
@@ -7,7 +7,7 @@ import type { KubeManifest } from '../../kube/object.ts';
 import { scheduleProblem } from '../../health/schedule.ts';
 import { targetUrl, TARGET } from '../../health/target.ts';
 import { PROGRAM_COPIER } from '../../health/job-failure.ts';
-import { labelsOf } from '../../model/names.ts';
+import { labelsOf, type ClusterNames } from '../../model/names.ts';
 import { NEVER } from './backup-cron-job.ts';
 import { executorJob, type ExecutorInput, type PodExtras } from './executor-pod.ts';
 import { rehearsalResources } from './job-resources.ts';
@@ -69,12 +69,26 @@ export function readerCronJob(input: Omit<RehearsalInput, 'rehearsal'>): KubeMan
   return { ...cronJob, metadata: { ...cronJob.metadata, name: input.names.reader } };
 }
 
+/**
+ * A Job that looks into the beginning of a backup, in the pod of rehearsals.
+ * @param timeout a duration
+ * @param args of the executor
+ */
+export function readingJobSpec(
+  input: Omit<RehearsalInput, 'rehearsal'>,
+  timeout: string,
+  args: readonly string[],
+): NonNullable<Job['spec']> {
+  const { serviceAccountTemplate, resources, env } = input.backup.rehearsal ?? {};
+  return rehearsalJob({ ...input, rehearsal: { serviceAccountTemplate, resources, env, timeout } }, args);
+}
+
 /** The identity of rehearsals, if they have their own: with the right to use the seal, that of backups could read every backup. */
-export function rehearsalAccount({
-  names,
-  rehearsal,
-}: RehearsalInput): KubeManifest<ServiceAccount> | undefined {
-  const { metadata } = rehearsal.serviceAccountTemplate ?? {};
+export function rehearsalAccount(
+  names: ClusterNames,
+  rehearsal: RehearsalSpec | undefined,
+): KubeManifest<ServiceAccount> | undefined {
+  const { metadata } = rehearsal?.serviceAccountTemplate ?? {};
   return (
     metadata && {
       metadata: {
@@ -88,18 +102,21 @@ export function rehearsalAccount({
   );
 }
 
-function rehearsalJob(input: RehearsalInput): NonNullable<Job['spec']> {
+function rehearsalJob(
+  input: RehearsalInput,
+  args: readonly string[] = ['rehearse'],
+): NonNullable<Job['spec']> {
   const { names, backup, rehearsal } = input;
   return executorJob(
     {
       ...input,
       backup: { ...backup, timeout: rehearsal.timeout, retention: {} },
-      account: rehearsal.serviceAccountTemplate ? names.rehearsalAccount : names.backupAccount,
+      ...(rehearsal.serviceAccountTemplate && { account: names.rehearsalAccount }),
       isOffline: true,
       component: 'rehearsal',
       extras: sandboxExtras(input),
     },
-    'rehearse',
+    ...args,
   );
 }
 

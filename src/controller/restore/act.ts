@@ -1,4 +1,5 @@
-import { Failure, sentence } from '../../base/failure.ts';
+import { Failure, messageOf, sentence } from '../../base/failure.ts';
+import { isRefusal } from '../../kube/failure.ts';
 import { hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
 import { Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
@@ -8,11 +9,12 @@ import { isInitRestore, OpenBaoRestores } from '../../model/restores.ts';
 import { readPlaceholderId } from '../cluster/init/placeholder.ts';
 import { deleteMember } from '../cluster/replace.ts';
 import { endSidecars, permitPod } from '../cluster/write-jobs.ts';
+import { unread } from './audit.ts';
 import { requireOwned, type RestoreContext } from './context.ts';
-import { checkJob, isolationJob, loginOf, restoreJob, snapshotJob } from './jobs.ts';
+import { auditJob, checkJob, isolationJob, loginOf, restoreJob, snapshotJob } from './jobs.ts';
 import { repairLogins } from './logins.ts';
 import type { Observed } from './observed.ts';
-import type { Act } from './phases.ts';
+import type { Act } from './row.ts';
 import { lacksSignatureKey } from './seal-key.ts';
 import { serversOf } from './servers.ts';
 import { ensureToken, tokenRef } from './token.ts';
@@ -33,6 +35,7 @@ const ACTS: Readonly<
   Record<Act, (ctx: RestoreContext, seen: Observed) => Promise<Partial<Observed> | undefined>>
 > = {
   run: async (ctx, { due }) => {
+    if (due === 'audit') return startReading(ctx);
     if (due === 'check') await ensureJob(ctx, checkJob(ctx));
     else await ensureJob(ctx, due === 'isolation' ? isolationJob(ctx) : await preRestoreJob(ctx));
     return undefined;
@@ -86,6 +89,17 @@ const ACTS: Readonly<
     return { hasAccess };
   },
 };
+
+/** Creates the Job that reads the audit devices. A quota or a policy that refuses it does not stop the restore. */
+async function startReading(ctx: RestoreContext): Promise<Partial<Observed> | undefined> {
+  try {
+    await ensureJob(ctx, auditJob(ctx, ctx.restore.status?.key ?? ''));
+    return undefined;
+  } catch (error) {
+    if (!isRefusal(error, 'Forbidden', 'Invalid', 'BadRequest')) throw error;
+    return { audit: unread(messageOf(error)) };
+  }
+}
 
 /** @throws {Failure} `restore-refused` if the restore of `spec.initFrom` would replace real data */
 async function requirePlaceholder({ restore, openbao }: RestoreContext): Promise<void> {

@@ -3,7 +3,8 @@ import { withoutStop } from '../../base/failure.ts';
 import { ENDS, isInitRestore, type Phase } from '../../model/restores.ts';
 import { failedMessage, refusedMessage } from './failed-message.ts';
 import type { Observed } from './observed.ts';
-import { phaseOf, PHASES, type Act } from './phases.ts';
+import { phaseOf, PHASES } from './phases.ts';
+import type { Act } from './row.ts';
 
 /** Milliseconds between checks of state that is not watched. */
 const POLL_INTERVAL = 2_000;

@@ -2,7 +2,7 @@ import type { BackupSpec } from '../../api/cluster/backup.ts';
 import { controllerReference } from '../../kube/apply.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import { executorInput } from '../cluster/backup/objects.ts';
+import { executorInput, serverImage } from '../cluster/backup/objects.ts';
 import {
   asOfFlags,
   copyOf,
@@ -13,8 +13,10 @@ import {
   type NamedSource,
 } from '../cluster/backup/source-job.ts';
 import { executorJob, type ExecutorInput } from '../manifests/executor-pod.ts';
+import { readingJobSpec } from '../manifests/rehearsal-cron-job.ts';
 import { targetUrl, TARGET } from '../../health/target.ts';
 import { labelsOf } from '../../model/names.ts';
+import { READ_MINUTES } from './audit.ts';
 import type { RestoreContext } from './context.ts';
 import { asksForLatest } from './doubts.ts';
 import type { Purpose } from './observed.ts';
@@ -35,6 +37,16 @@ export function checkJob(ctx: RestoreContext): KubeManifest<Job> {
   const named = { field, source: asksForLatest(ctx) ? { ...source, key: undefined } : source };
   const spec = executorJob(sourceOf(ctx, {}), ...verifyArguments(ctx, named));
   return jobOf(ctx, 'check', { spec });
+}
+
+/**
+ * The Job that reads the audit devices of the verified backup. Its pod is that of rehearsals, and has the seal. So it never runs
+ * `spec.image`: the right to restore must not give the seal key to any program.
+ */
+export function auditJob(ctx: RestoreContext, key: string): KubeManifest<Job> {
+  const input = { ...sourceInput(ctx, namedSource(ctx)), server: serverImage(ctx) };
+  const args = ['read-audit-devices', keyArgument(key), ...asOfFlags(ctx.wanted.source)];
+  return jobOf(ctx, 'audit', { spec: readingJobSpec(input, `${READ_MINUTES}m`, args) });
 }
 
 /** The Job that checks whether members can reach the store. It runs with a member's network policies. */

@@ -10,7 +10,7 @@ import { PATHS } from '../../model/server-pod.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
 import { timeInPhase, type RestoreContext, type RestoreReadContext } from './context.ts';
 import type { Observed } from './observed.ts';
-import { mayBeSplit, nextRestart, outdatedMember, sealedMember } from './restarts.ts';
+import { mayBeSplit, memberThatCannotLead, nextRestart, outdatedMember, sealedMember } from './restarts.ts';
 
 /** What differs between a restore into the operator's own members and one into external servers. */
 export interface Servers {
@@ -74,7 +74,7 @@ export const MEMBERS: Servers = {
     if (restart !== undefined || failure.code === 'restore-dropped') return { failure, restart };
     const states = await ctx.openbao.readStates().catch(() => []);
     if (mayBeSplit(ctx, states)) return { failure, ...(await nextRestart(ctx)) };
-    return { failure, userTask: migrationTask(ctx, states) };
+    return { failure, restart: memberThatCannotLead(ctx, states), userTask: migrationTask(ctx, states) };
   },
 };
 

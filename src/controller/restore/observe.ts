@@ -7,6 +7,7 @@ import { mayRun, outcomeOf, podOf } from '../../health/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
 import { awaitsPermit } from '../../model/permit.ts';
 import { isInitRestore, restoresOf } from '../../model/restores.ts';
+import { auditAfterCheck, auditAfterReading, auditWaitOf } from './audit.ts';
 import { requireOriginal } from './binding.ts';
 import { requireOwned, timeInPhase, type RestoreReadContext } from './context.ts';
 import { jobName } from './jobs.ts';
@@ -27,7 +28,7 @@ export async function observe(ctx: RestoreReadContext): Promise<Partial<Observed
     case 'Pending':
       requireOriginal(ctx.restore);
       serversOf(ctx).requireLogin(ctx);
-      return { obstacle: obstacleTo(ctx) ?? rotationObstacle(ctx) };
+      return { obstacle: obstacleTo(ctx) ?? rotationObstacle(ctx), auditWait: auditWaitOf(ctx) };
     case 'Preparing':
       requireOriginal(ctx.restore);
       return observePreparation(ctx);
@@ -74,14 +75,25 @@ async function observePreparation(ctx: RestoreReadContext): Promise<Partial<Obse
   const job = await observeJob(ctx, 'check');
   if (job.outcome === undefined) return { due: 'check', job };
   const restores = ctx.operator.restores.list(ctx.names.namespace);
-  return { due: 'check', job, restores, servers: await serversOf(ctx).describe(ctx) };
+  const servers = await serversOf(ctx).describe(ctx);
+  return { due: 'check', job, restores, servers, audit: auditAfterCheck(ctx, job) };
 }
 
 /** The steps between verifying the backup and replacing the data. */
 async function observeLastChecks(ctx: RestoreReadContext): Promise<Partial<Observed>> {
-  const { restore, spec, wanted } = ctx;
   const obstacle = await retiredKeyObstacle(ctx);
   if (obstacle !== undefined) return { obstacle };
+  // Only now does the members' seal, which that Job uses, have a retired key.
+  if (ctx.restore.status?.audit === undefined && ctx.spec.external === undefined) {
+    const job = await observeJob(ctx, 'audit');
+    return { due: 'audit', job, audit: auditAfterReading(ctx, job) };
+  }
+  const auditWait = auditWaitOf(ctx);
+  return auditWait === undefined ? observeLastJobs(ctx) : { auditWait };
+}
+
+async function observeLastJobs(ctx: RestoreReadContext): Promise<Partial<Observed>> {
+  const { restore, spec, wanted } = ctx;
   const isolation = spec.network.isolated ? await observeJob(ctx, 'isolation') : undefined;
   if (isolation !== undefined && isolation.outcome?.succeeded !== true)
     return { due: 'isolation', job: isolation };

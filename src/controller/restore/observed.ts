@@ -1,4 +1,4 @@
-import type { OpenBaoRestore, RestoreSpec, RestoreStatus } from '../../api/restore.ts';
+import type { OpenBaoRestore, RestoreAudit, RestoreSpec, RestoreStatus } from '../../api/restore.ts';
 import type { Failure } from '../../base/failure.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -7,7 +7,7 @@ import type { Member } from '../../model/members.ts';
 import type { ServerSide } from '../../archive/fit.ts';
 
 /** What a Job of a restore is for; also the suffix of its name. */
-export type Purpose = 'check' | 'isolation' | 'snapshot' | 'restore';
+export type Purpose = 'check' | 'audit' | 'isolation' | 'snapshot' | 'restore';
 
 /** The current state of a Job of a restore. */
 export interface ObservedJob {
@@ -44,6 +44,10 @@ export interface Observed {
   readonly job?: ObservedJob;
   /** What decides whether the verified backup fits the cluster. */
   readonly servers?: ServerSide;
+  /** What the Job that was due has shown about the audit devices of the backup. */
+  readonly audit?: RestoreAudit | undefined;
+  /** Why the members could not lead with those devices yet. */
+  readonly auditWait?: { readonly needsUser: boolean; readonly message: string } | undefined;
   /** All restores of the namespace, once the backup is verified. */
   readonly restores?: readonly Stored<OpenBaoRestore>[];
   /** The Job that will replace the data, once it is created. */

@@ -1,52 +1,13 @@
-import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
+import type { OpenBaoRestore } from '../../api/restore.ts';
 import { sentence, withoutStop } from '../../base/failure.ts';
 import type { Outcome } from '../../health/job-outcome.ts';
-import type { Phase } from '../../model/restores.ts';
 import { completedMessage } from './completed-message.ts';
+import { AUDIT_READ, AUDIT_TIMEOUT, AUDIT_WAIT, notChecked } from './audit-rows.ts';
 import { whyRefused } from './doubts.ts';
 import { fitIn, waivedIn, whyUnfit } from './fit.ts';
 import type { Observed, Purpose } from './observed.ts';
+import { START_TIMEOUT, type Row, type VerifiedBackup } from './row.ts';
 
-/**
- * What can be done in a step:
- * - `run`: create the Job that verifies the backup, that checks the members' isolation, or that backs up the current data
- * - `create`: create the Job that replaces the data, suspended
- * - `release`: let that Job create its pod
- * - `permit`: let that pod run
- * - `cancel`: delete it
- * - `restart`: delete the pod of a member, unless it may have the only copy of the data
- * - `log in`: check that the operator can log in, and repair its login if it cannot
- */
-export type Act = 'run' | 'create' | 'release' | 'permit' | 'cancel' | 'restart' | 'log in';
-
-type VerifiedBackup = Pick<RestoreStatus, 'key' | 'sealKeyId' | 'rootSealKeyId' | 'sealType' | 'steps'>;
-
-/** One row of the table: the first matching row of a phase decides. */
-interface Row {
-  readonly when: (seen: Observed) => boolean;
-  readonly act?: Act;
-  /** The next phase; unchanged by default. */
-  readonly next?: Phase;
-  /** The status message. For `Failed` it is only the cause. */
-  readonly message: (seen: Observed) => string;
-  /** Further status fields. */
-  readonly keep?: (
-    seen: Observed,
-  ) => Pick<
-    RestoreStatus,
-    | keyof VerifiedBackup
-    | 'keys'
-    | 'snapshot'
-    | 'job'
-    | 'waitingForUser'
-    | 'warning'
-    | 'failureCode'
-    | 'refusal'
-  >;
-}
-
-/** Milliseconds that a restore waits for its cluster, or for OpenBao. Starting a day late would surprise users. */
-const START_TIMEOUT = 60 * 60_000;
 /** Milliseconds after which a server that was sent a snapshot has surely begun to apply it. */
 const APPLY_DELAY = 15_000;
 /** Milliseconds to wait for members to come back. */
@@ -78,6 +39,7 @@ const SENDING = 'verifying the backup once more and sending it to the leader';
 /** Status messages for the Jobs that run before the data is replaced. */
 const PREPARATIONS: Readonly<Record<Purpose, string>> = {
   check: 'verifying the backup',
+  audit: 'reading the audit devices of the backup',
   isolation: 'checking that the members are isolated',
   snapshot: 'backing up the current data',
   restore: SENDING,
@@ -101,6 +63,7 @@ const verifiedBackup = (seen: Observed): VerifiedBackup => {
     sealKeyId,
     rootSealKeyId,
     sealType,
+    audit: seen.audit,
     steps: fit.fits && fit.steps.length > 0 ? fit.steps : undefined,
   };
 };
@@ -204,6 +167,8 @@ const doubtIn = (seen: Observed): string | undefined =>
 export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Settling', readonly Row[]>> = {
   // Waits for the cluster.
   Pending: [
+    AUDIT_TIMEOUT,
+    AUDIT_WAIT,
     ...BEFORE_THE_START,
     { when: always, next: 'Preparing', message: () => 'waiting for backups to be paused' },
   ],
@@ -211,6 +176,8 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
   // Verifies the backup, and backs up the current data. The data is not touched.
   Preparing: [
     ...BEFORE_THE_START,
+    AUDIT_WAIT,
+    AUDIT_READ,
     {
       when: ({ due, job }) => due !== undefined && due !== 'restore' && job?.job === undefined,
       act: 'run',
@@ -301,7 +268,8 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     {
       when: ({ failure, elapsed }) => failure !== undefined && elapsed > SETTLE_TIMEOUT,
       next: 'Unknown',
-      message: ({ failure }) => (failure ? sentence(failure) : ''),
+      message: ({ failure, restore }) =>
+        [failure && sentence(failure), notChecked(restore.status?.audit)].filter(Boolean).join('; '),
     },
     {
       when: ({ starting, elapsed }) => starting !== undefined && elapsed <= SETTLE_TIMEOUT,
@@ -314,8 +282,10 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     },
     {
       when: ({ failure }) => failure !== undefined,
-      message: ({ failure, kept }) =>
-        [failure?.message, kept].filter((part) => part !== undefined).join('; '),
+      message: ({ failure, kept, restore }) =>
+        [failure?.message, kept, notChecked(restore.status?.audit)]
+          .filter((part) => part !== undefined)
+          .join('; '),
     },
     { when: isRestarting, act: 'restart', message: (seen) => restarting(seen) ?? '' },
     // Later the cluster's own reconcile replaces that member. Backups are paused until the restore ends.

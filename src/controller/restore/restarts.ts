@@ -49,6 +49,20 @@ export function outdatedMember(ctx: RestoreReadContext): Member | undefined {
   );
 }
 
+/**
+ * A member to restart with a changed spec while none can lead, as with audit devices that were not checked. The spec may now have what
+ * those need.
+ */
+export function memberThatCannotLead(
+  ctx: RestoreReadContext,
+  states: readonly ServerState[],
+): Member | undefined {
+  const isLeaderless = states.length > 0 && states.every(({ role }) => role === 'standby');
+  if (!isLeaderless || ctx.restore.status?.audit?.notChecked === undefined) return undefined;
+  const members = Object.values(membersOf(ctx)).flat();
+  return members.find(({ leaving }) => leaving) ?? members.find(({ current }) => !current);
+}
+
 /** The next of the unsealed members to restart: one at a time, and the leader last. */
 export async function nextRestart(ctx: RestoreReadContext): Promise<Partial<Observed>> {
   const { old, restarted } = membersOf(ctx);

@@ -18,4 +18,8 @@ export const COMMANDS: ReadonlyMap<string, () => Promise<Command>> = new Map([
   ['prune', async () => (await import('./commands/prune.ts')).pruneCommand],
   ['check', async () => (await import('./commands/check.ts')).checkCommand],
   ['check-isolation', async () => (await import('./commands/check-isolation.ts')).checkIsolationCommand],
+  [
+    'read-audit-devices',
+    async () => readsAsOf((await import('./commands/read-audit-devices.ts')).readAuditDevicesCommand),
+  ],
 ]);

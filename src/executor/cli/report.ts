@@ -144,6 +144,8 @@ function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
       rehearsal: {
         ...rehearsal,
         why: shortened(rehearsal.why),
+        // A part of them would lead to a wrong verdict.
+        auditDevices: sizeOf(rehearsal.auditDevices ?? []) <= half ? rehearsal.auditDevices : undefined,
         damaged: firstOf(rehearsal.damaged, half),
         repaired: firstOf(rehearsal.repaired, limit),
         notTried: firstOf(

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { describeAuditDevice } from '../../api/audit-device.ts';
 import { CANARY_PATH, readCanary } from '../../api/canary.ts';
 import { DEVICE_SEAL } from '../../api/cluster/rehearsal.ts';
 import { programName } from '../../api/product.ts';
@@ -47,13 +48,13 @@ export async function examineSandbox(
     sandbox.open === undefined
       ? { ...whySealed(manifest, secret), notTried: [] }
       : await examineOpen(sandbox, sandbox.open, examination);
-  const devices = await sandbox.auditDevices();
+  const devices = await sandbox.readAuditDevices();
   const notTried = [
-    ...(devices === undefined ? ['audit devices'] : named('audit devices', devices)),
+    ...(devices === undefined ? ['audit devices'] : named('audit devices', devices.map(describeAuditDevice))),
     ...named('external plugins', sandbox.plugins),
     ...gaps,
   ];
-  return { ...found, ...(notTried.length > 0 && { notTried }) };
+  return { ...found, auditDevices: devices, ...(notTried.length > 0 && { notTried }) };
 }
 
 async function examineOpen(

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { parseJson } from '../../base/json.ts';
 import { decodeEntry, readBeginning } from '../../sandbox/core-entries.ts';
-import { AUDIT_TABLES } from '../../sandbox/rewrite-backup.ts';
+import { AUDIT_TABLES } from '../../archive/audit-tables.ts';
 import { sideOf, type BackupFacts, type SnapshotFacts } from '../../archive/facts.ts';
 import type { BackupSide } from '../../archive/fit.ts';
 import { sealKeyId } from '../../archive/seal.ts';

@@ -11,6 +11,7 @@ import type { OpenedCore } from '../../reader/core.ts';
 import { UnknownLayout, WrongKey } from '../../reader/failures.ts';
 import { readBackup, type BackupInput } from '../../reader/read-backup.ts';
 import { readPair } from '../../reader/read-pair.ts';
+import type { Sandbox } from '../../sandbox/sandbox.ts';
 import { wrongStaticKey } from '../../sandbox/wrong-key.ts';
 import type { Candidate } from '../repository/select.ts';
 import { KeyFinder, type BackupToOpen, type FoundKeys, type KeyFinderInput } from './backup-keys.ts';
@@ -29,8 +30,11 @@ type Read<T> = (backup: OpenedBackup) => Promise<T>;
 /** Opens a backup, and closes it when `read` is done. `read` must stay within the scope, and may be called more than once. */
 export type WithBackup = <T>(manifest: BackupFacts, scope: Scope, read: Read<T>) => Promise<T>;
 
-/** What keys that open a backup show of it. It is empty if a sandbox has proven them. */
-export type TriedKeys = Partial<OpenedCore>;
+/** What keys that open a backup show of it. If a sandbox has proven them, the keyring is missing, and the audit devices may be. */
+export interface TriedKeys {
+  readonly keyring?: OpenedCore['keyring'];
+  readonly auditDevices?: OpenedCore['auditDevices'] | undefined;
+}
 
 /** What a {@link BackupOpener} works with. */
 export interface OpenerInput extends KeyFinderInput {
@@ -124,7 +128,10 @@ export class BackupOpener {
         this.#warnOfDisabledSeal(opening, used);
         return core;
       },
-      (cause) => this.#inSandbox(opening, () => Promise.resolve({}), cause),
+      (cause) =>
+        this.#withSandbox(opening, cause, async (sandbox) => ({
+          auditDevices: await sandbox.readAuditDevices(),
+        })),
     );
   }
 
@@ -159,11 +166,22 @@ export class BackupOpener {
     return { opening, key, time, chunks, ...(await this.#keys.find(opening, settings)) };
   }
 
-  /** @param cause why the reader has not read it */
   async #inSandbox<T>(opening: Opening, read: Read<T>, cause: UnknownLayout | undefined): Promise<T> {
+    const { signal } = this.#input;
+    const { sandboxBackup } = await import('../inspect/sandbox-backup.ts');
+    return this.#withSandbox(opening, cause, ({ node }, { token, clusterId }) =>
+      read(sandboxBackup({ node, token, signal }, { clusterId, time: opening.facts.finished })),
+    );
+  }
+
+  /** @param cause why the reader has not read it */
+  async #withSandbox<T>(
+    opening: Opening,
+    cause: UnknownLayout | undefined,
+    use: (sandbox: Sandbox, open: NonNullable<Sandbox['open']>) => Promise<T>,
+  ): Promise<T> {
     const { facts, reader, settings } = opening;
     const { sandboxFor, signal } = this.#input;
-    const { sandboxBackup } = await import('../inspect/sandbox-backup.ts');
     const { sandbox, used } = await Promise.try(() =>
       openWithEitherSeal(sandboxFor(facts, settings), {
         chunks: () => reader.read(facts.key, signal),
@@ -182,10 +200,7 @@ export class BackupOpener {
     try {
       this.#accept(opening, sandbox.archive, used);
       if (sandbox.open === undefined) throw sealed(facts, settings);
-      const { token, clusterId } = sandbox.open;
-      return await read(
-        sandboxBackup({ node: sandbox.node, token, signal }, { clusterId, time: facts.finished }),
-      );
+      return await use(sandbox, sandbox.open);
     } finally {
       await sandbox.close();
     }

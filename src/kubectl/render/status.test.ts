@@ -252,6 +252,12 @@ describe('restores', () => {
       Array(count).fill('kubectl describe openbaorestore r0'),
     );
   });
+
+  test('one that waits for the volume of an audit device leads to the spec', () => {
+    const audit = { devices: [{ path: 'file', digest: '0' }] };
+    const waiting = withRestores({ phase: 'Pending', waitingForUser: true, audit });
+    expect(commandsIn('prod', waiting)).toEqual(['kubectl edit openbaocluster prod']);
+  });
 });
 
 test('nothing is restarted or deleted without the seal key, or without a quorum', () => {

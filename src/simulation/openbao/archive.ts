@@ -1,6 +1,7 @@
 import { gunzipSync } from 'node:zlib';
 import { field, stateEntry } from '../../archive/testing/entries.ts';
 import { pack, type PlainFile, sumsOf } from '../../archive/testing/generate.ts';
+import { AUDIT, auditTableIn } from './audit.ts';
 import type { Replica } from './disk.ts';
 import { ROOT_KEY, rootKeyIn, type SealKey } from './seal.ts';
 import type { Entries } from './storage.ts';
@@ -14,6 +15,8 @@ export interface SnapshotContents {
 }
 
 const BLOCK = 512;
+/** The least that an audit device adds to its encrypted table. */
+const AUDIT_DEVICE_BYTES = 190;
 
 /**
  * A snapshot in the format of OpenBao 2.6, which the executor verifies like a real one. Its values are JSON instead of
@@ -25,8 +28,11 @@ export function writeArchive(
   signedBy: SealKey,
   nonce: Buffer,
 ): Buffer {
-  const valueOf = (key: string): Buffer | string =>
-    key === ROOT_KEY ? sealed(rootKeyIn(entries)) : JSON.stringify(entries.get(key));
+  const valueOf = (key: string): Buffer | string => {
+    if (key === ROOT_KEY) return sealed(rootKeyIn(entries));
+    const devices = key === AUDIT ? Object.keys(auditTableIn(entries)).length : 0;
+    return JSON.stringify(entries.get(key)).padEnd(devices * AUDIT_DEVICE_BYTES);
+  };
   const content = Buffer.concat([...entries.keys()].sort().map((key) => stateEntry(key, valueOf(key))));
   const servers = peers.map(({ id, host, isVoter }) => ({
     Suffrage: isVoter ? 0 : 1,

@@ -193,6 +193,7 @@ export class OpenBao {
     const restores = (replica.restores ?? 0) + 1;
     this.raft.commit(leader, { entries, index: Math.max(replica.index, index) + 2, restores });
     this.raft.expireKeyUpgrades(leader);
+    if (leader.replica !== undefined) this.raft.reloadAuditDevices(leader);
     this.raft.changed();
     this.onRestore({ leader, before: replica.entries, now: entries });
   }

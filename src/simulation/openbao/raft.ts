@@ -115,6 +115,12 @@ export class Raft {
     this.expireKeyUpgrades(server);
   }
 
+  /** Has a leader set up the audit devices of restored data. If it cannot, it no longer leads. */
+  reloadAuditDevices(leader: Server): void {
+    if (becomesActive(leader)) this.#storeAuditDevices(leader);
+    else leader.leader = undefined;
+  }
+
   #storeAuditDevices(leader: Server): void {
     const { entries } = leader.replica ?? {};
     const { devices = {} } = leader.settings.audit ?? {};

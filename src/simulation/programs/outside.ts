@@ -1,3 +1,4 @@
+import type { AuditDevice } from '../../api/audit-device.ts';
 import type { HttpRequest, HttpResponse } from '../../kube/http.ts';
 import type { SimulatedProcess } from '../machine/process.ts';
 import type { MemorySocket } from '../machine/socket.ts';
@@ -9,6 +10,7 @@ export interface OpenedSandbox {
   readonly address: string;
   readonly token: string;
   readonly clusterId: string;
+  readonly auditDevices: readonly AuditDevice[];
   readonly close: () => void;
 }
 

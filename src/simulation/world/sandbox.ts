@@ -1,8 +1,10 @@
+import { summarizeAuditDevice, type AuditSettings } from '../../api/audit-device.ts';
 import type { Random } from '../../base/testing/oracle.ts';
 import { contentOf } from '../machine/files.ts';
 import { alphanumeric } from '../machine/identifiers.ts';
 import type { SimulatedProcess } from '../machine/process.ts';
 import { readArchive } from '../openbao/archive.ts';
+import { auditTableIn } from '../openbao/audit.ts';
 import { staticKeys } from '../openbao/configuration.ts';
 import { clusterIdIn } from '../openbao/first-data.ts';
 import type { OpenBao } from '../openbao/openbao.ts';
@@ -30,6 +32,9 @@ export function openSandbox(
     address: server.address,
     token: openbao.rootToken(server),
     clusterId: clusterIdIn(entries),
+    auditDevices: Object.entries(auditTableIn(entries)).map(([path, fields]) =>
+      summarizeAuditDevice({ path, description: '', local: false, ...fields } as AuditSettings),
+    ),
     close,
   };
 }

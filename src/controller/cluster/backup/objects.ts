@@ -1,5 +1,4 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
-import type { RehearsalSpec } from '../../../api/cluster/rehearsal.ts';
 import { desired, type Desired } from '../../../kube/apply.ts';
 import { CronJob, ServiceAccount } from '../../../kube/kinds.ts';
 import { usingCopy } from '../../../health/copies.ts';
@@ -83,18 +82,21 @@ function rehearsalObjects(ctx: ReadContext, executor: ExecutorInput): Desired[] 
     ...executor,
     backup: { ...usingCopy(executor.backup, rehearsal.copy, 'spec.backup.rehearsal.copy'), timeZone },
     rehearsal: { ...rehearsal, schedule },
-    server: serverImage(ctx, rehearsal),
+    server: serverImage(ctx),
     bytes,
     verifiedLast: last?.older?.backup,
   };
-  const account = rehearsalAccount(input);
+  const account = rehearsalAccount(ctx.names, rehearsal);
   return [...(account ? [desired(ServiceAccount, account)] : []), desired(CronJob, rehearsalCronJob(input))];
 }
 
 /** Image of the OpenBao, or Vault, whose data is in the backups. */
-function serverImage({ operator, cluster, sets, spec }: ReadContext, { image }: RehearsalSpec): string {
+export function serverImage(ctx: ReadContext): string {
+  return ctx.spec.backup?.rehearsal?.image ?? runningImage(ctx);
+}
+
+function runningImage({ operator, cluster, sets, spec }: ReadContext): string {
   const { settings } = operator;
-  if (image !== undefined) return image;
   if (spec.external === undefined) return imageIn(sets.active) ?? wantedImage(spec, settings);
   const { product, version = settings.openbaoVersion } = cluster.status ?? {};
   // A tag cannot contain build metadata, such as +hsm. A listener of Vault can hide the version.

@@ -1,5 +1,6 @@
 import { sentence } from '../../../base/failure.ts';
 import type { EventDetails } from '../../../kube/events.ts';
+import { latestAuditOf } from '../../../health/backup-audit.ts';
 import { hasBackup, uncountedOutcomes, type BackupStatus } from '../../../health/history.ts';
 import type { Outcome } from '../../../health/job-outcome.ts';
 import { afterFindings } from '../../../health/losses.ts';
@@ -30,12 +31,14 @@ export function addRehearsals(
   sealKeys: SealKeys,
 ): History {
   const { spec, backups, rehearsals } = observed;
-  if (spec.rehearsal === undefined) return { ...before, status: { ...before.status, rehearsal: undefined } };
+  if (spec.rehearsal === undefined)
+    return { ...before, status: { ...before.status, rehearsal: undefined, audit: undefined } };
   const stored = ctx.cluster.status?.backup ?? {};
-  const newBackups = uncountedOutcomes(stored, outcomesOf(backups)).filter(hasBackup).length;
+  const newBackups = uncountedOutcomes(stored, outcomesOf(backups)).filter(hasBackup);
   const outcomes = outcomesOf(rehearsals);
-  let history = { ...before, status: withNewBackups(before.status, newBackups) };
-  for (const outcome of uncountedOutcomes(stored, outcomes)) {
+  let history = { ...before, status: withNewBackups(before.status, newBackups.length) };
+  const newRehearsals = uncountedOutcomes(stored, outcomes);
+  for (const outcome of newRehearsals) {
     const { status } = history;
     const isCurrent = rehearsals.some(
       (run) => run.outcome === outcome && !isOverlapped(run, backups, status, ctx.operator.now()),
@@ -46,8 +49,9 @@ export function addRehearsals(
   }
   const { status, events } = history;
   const countedJobs = [...(status.countedJobs ?? []), ...outcomes.map(({ uid }) => uid)].sort();
+  const audit = latestAuditOf(status, [...newBackups, ...newRehearsals], ctx.cluster.status?.served);
   return {
-    status: { ...status, rehearsal: withTimes(ctx, observed, status.rehearsal), countedJobs },
+    status: { ...status, rehearsal: withTimes(ctx, observed, status.rehearsal), audit, countedJobs },
     events,
   };
 }

@@ -4,6 +4,7 @@ import { backupSummary } from '../../../api/backup-state.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { isFailing } from '../../../health/copies.ts';
 import { ACCEPTED, type BackupStatus } from '../../../health/history.ts';
+import { setUpOfSpec } from '../../../model/audit-fit.ts';
 import { authPathOf, checkedRole, isLoginTried } from '../../../model/backup-login.ts';
 import { restorableFinding } from '../../../health/rehearsals.ts';
 import type { SealKeys } from '../../../seal-keys/keys.ts';
@@ -56,6 +57,7 @@ export function unwantedReport({ cluster }: Pick<ReadContext, 'cluster'>): Backu
     nextRun: undefined,
     dueSince: undefined,
     rehearsal: undefined,
+    audit: undefined,
     copies: undefined,
   };
   return { ...NO_BACKUP_REPORT, status, findings: unwantedFindings(conditions) };
@@ -201,7 +203,8 @@ function rehearsalFindings(
   const now = ctx.operator.now();
   if (spec.rehearsal !== undefined) {
     const evidence = { stuck: stuckRehearsal(observed, now), isPaused: ctx.spec.paused, sealKeys, now };
-    return [restorableFinding(spec, spec.rehearsal, status, evidence)];
+    const auditSetUp = ctx.spec.external ? undefined : setUpOfSpec(ctx.spec, ctx.cluster.status?.served);
+    return [restorableFinding(spec, spec.rehearsal, status, { ...evidence, auditSetUp })];
   }
   const type = 'BackupRestorable';
   const message = 'no restore is rehearsed: spec.backup.rehearsal is not set';

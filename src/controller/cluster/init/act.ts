@@ -7,6 +7,7 @@ import { labelsOf } from '../../../model/names.ts';
 import { backupAccount } from '../../manifests/backup-cron-job.ts';
 import { networkObjects } from '../../manifests/network-policies.ts';
 import { commonObjects, memberObjects } from '../../manifests/objects.ts';
+import { rehearsalAccount } from '../../manifests/rehearsal-cron-job.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { DISK, SET_UP } from '../../model/volumes.ts';
@@ -96,15 +97,20 @@ async function hasNothingToLose(
   return isPending || (await readPlaceholderId(openbao)) !== undefined;
 }
 
-/** Applies these objects with the identity and the network of backups, and deletes all others. */
+/** Applies these objects with the identities and the network of backups and rehearsals, and deletes all others. */
 async function apply(ctx: ClusterContext, objects: readonly Desired[]): Promise<void> {
   const { operator, cluster, names, spec, signal } = ctx;
   const kubernetes = await readKubernetesApi(ctx);
-  const account = spec.backup ? [desired(ServiceAccount, backupAccount(names, spec.backup))] : [];
+  const accounts = [
+    spec.backup && backupAccount(names, spec.backup),
+    rehearsalAccount(names, spec.backup?.rehearsal),
+  ]
+    .filter((account) => account !== undefined)
+    .map((account) => desired(ServiceAccount, account));
   const policies = kubernetes
     ? networkObjects({ names, spec, home: operator.settings.namespace, kubernetes })
     : [];
-  await operator.applier.apply(cluster, [...policies, ...account, ...objects], signal);
+  await operator.applier.apply(cluster, [...policies, ...accounts, ...objects], signal);
 }
 
 /** The plan has checked that the seal key exists, so none is generated. Clients get no Service before the data is there. */

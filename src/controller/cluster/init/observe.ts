@@ -5,7 +5,14 @@ import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import type { Member } from '../../../model/members.ts';
 import { isPartOf, memberNames, memberSets } from '../../../model/names.ts';
-import { hasEnded, initRestoreName, isInitRestore, OpenBaoRestores } from '../../../model/restores.ts';
+import {
+  auditWaitIn,
+  hasEnded,
+  INIT_INPUTS,
+  initRestoreName,
+  isInitRestore,
+  OpenBaoRestores,
+} from '../../../model/restores.ts';
 import { digestOf, LOADED, type SealKeys } from '../../../seal-keys/keys.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { OpenBao } from '../../model/openbao.ts';
@@ -53,14 +60,16 @@ export async function observeInit(ctx: InitReadContext): Promise<ObservedInit> {
   const [searches, sealKeys] = [await observeSearches(ctx), await readSealKeys(ctx)];
   const [restore, volume] = [await readRestore(ctx), firstVolume(ctx)];
   const key = await secrets.get(names.unsealKey);
-  const inputs = [cluster.metadata.generation, key?.metadata.resourceVersion, searches[0]?.job];
+  const inputs = digestOf(
+    JSON.stringify([cluster.metadata.generation, key?.metadata.resourceVersion, searches[0]?.job]),
+  );
   return {
     ...{ searches, sealKeys, restore, volume },
     verdict: verdictOf(ctx, searches, sealKeys, key?.metadata.annotations?.[LOADED] !== undefined),
     members: readMembers(ctx),
     leaving: leavingVolume(ctx),
-    data: await readData(ctx, volume, restore),
-    inputs: digestOf(JSON.stringify(inputs)),
+    data: await readData(ctx, volume, restore, inputs),
+    inputs,
   };
 }
 
@@ -83,9 +92,10 @@ async function readData(
   ctx: InitReadContext,
   volume: ObservedInit['volume'],
   restore: ObservedInit['restore'],
+  inputs: string,
 ): Promise<Data> {
   if (volume === undefined && ctx.sets.active === undefined) return { is: 'none' };
-  if (restore !== undefined && !hasEnded(restore)) return { is: 'unknown' };
+  if (restore !== undefined && isInForce(restore, inputs)) return { is: 'unknown' };
   const mark = markOf(volume) ?? STARTING;
   try {
     return await (mark === STARTING ? readAfterStart(ctx) : readAfterRestore(ctx, mark, restore));
@@ -94,6 +104,13 @@ async function readData(
     ctx.operator.log.debug({ err: error, cluster: ctx.names.cluster }, 'cannot read the first member');
     return { is: 'unknown' };
   }
+}
+
+/** Whether a restore runs or waits. One that has waited for a change of the spec starts over after it, with a new placeholder. */
+function isInForce(restore: Stored<OpenBaoRestore>, inputs: string): boolean {
+  const wait = auditWaitIn(restore);
+  if (wait === undefined) return !hasEnded(restore);
+  return wait === 'spec' && restore.metadata.annotations?.[INIT_INPUTS] === inputs;
 }
 
 async function readAfterStart(ctx: InitReadContext): Promise<Data> {

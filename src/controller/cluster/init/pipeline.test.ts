@@ -10,34 +10,18 @@ import { reconcileRestore } from '../../restore/reconcile.ts';
 import { afterEachWrite, OperatorFixture } from '../../testing/operator-fixture.ts';
 import { PLACEHOLDER_MOUNT } from './placeholder.ts';
 import { PLACEHOLDER } from './state.ts';
-import { BACKUP, change, find, KEY, searched, SPEC } from './testing/searches.ts';
+import { BACKUP, change, find, KEY, searched, serve, SPEC, started } from './testing/searches.ts';
 import { CHOSEN_BACKUP, condition, expectWaiting, failure, kinds, reason } from './testing/waiting.ts';
 
 const UNUSED = { ...failure('object-missing'), unused: true };
 const INITIALIZE = { initFrom: { ifNone: 'Initialize' } };
 
-/** Lets the first member serve. */
-function serve(kube: OperatorFixture, data: 'placeholder' | 'real'): void {
-  if (kube.get(PersistentVolumeClaim, 'data-bao-0') === undefined) kube.putVolume('bao', 'bao-0');
-  kube.putMember('bao', 'bao-0', { ready: true, labels: { 'openbao-active': 'true' } });
-  kube.openbao.serve(['bao-0']);
-  if (data === 'placeholder')
-    kube.openbao.request('POST', `sys/auth/${PLACEHOLDER_MOUNT}`, { type: 'userpass' });
-  kube.openbao.override('bao-0', 'sys/health', { cluster_id: data });
-}
-
-/** A cluster whose placeholder serves. */
-async function started(): Promise<OperatorFixture> {
-  const kube = await searched();
-  serve(kube, 'placeholder');
-  return kube;
-}
-
 /** A cluster whose OpenBaoRestore has reached a phase. */
 async function restoring(phase: string): Promise<OperatorFixture> {
   const kube = await started();
   await kube.reconcile('bao');
-  const status = { phase, message: 'the cause', key: KEY, completionTime: kube.operator.now().toISOString() };
+  const completionTime = kube.operator.now().toISOString();
+  const status = { phase, message: 'the cause', key: KEY, audit: { devices: [] }, completionTime };
   kube.put(OpenBaoRestores, { ...kube.get(OpenBaoRestores, 'bao-init'), status } as never);
   return kube;
 }

@@ -1,5 +1,5 @@
 import { isBound } from '../../../model/old-volumes.ts';
-import { hasEnded, INIT_INPUTS } from '../../../model/restores.ts';
+import { auditWaitIn, hasEnded, INIT_INPUTS } from '../../../model/restores.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { nextSet } from './member-set.ts';
 import type { ObservedInit } from './observe.ts';
@@ -149,7 +149,8 @@ function withPlaceholder(ctx: ReadContext, seen: ObservedInit): InitPlan {
 function afterRestore({ restore }: ObservedInit): Verdict | undefined {
   if (restore === undefined) return undefined;
   const { metadata, status: { message = 'starting' } = {} } = restore;
-  const reason = hasEnded(restore) ? 'RestoreFailed' : 'Restoring';
+  const running = auditWaitIn(restore) === 'spec' ? 'AuditDeviceMisfit' : 'Restoring';
+  const reason = hasEnded(restore) ? 'RestoreFailed' : running;
   return { reason, message: `OpenBaoRestore ${metadata.name}: ${message}` };
 }
 

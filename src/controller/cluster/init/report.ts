@@ -136,7 +136,10 @@ function foundIn(
 ): ClusterStatus['initFrom'] {
   const { reason, backup, unchecked } = verdict;
   const before = ctx.cluster.status?.initFrom;
-  if (backup === undefined && ['Restoring', 'RestoreFailed', 'Restored'].includes(reason))
+  if (
+    backup === undefined &&
+    ['Restoring', 'AuditDeviceMisfit', 'RestoreFailed', 'Restored'].includes(reason)
+  )
     return before && { ...before, ...NO_CHOICE };
   if (first === undefined || reason === 'HadData') return undefined;
   const location = locationOf(ctx, first);

@@ -12,6 +12,8 @@ import { reconcileRestore } from '../reconcile.ts';
 /** What differs from a restore into three members. */
 interface Scenario {
   readonly replicas?: number;
+  /** Fields of the cluster's spec. */
+  readonly spec?: object;
   /** Fields of the restore's spec. */
   readonly wanted?: object;
   /** Starts the server whose backup is restored. */
@@ -34,7 +36,7 @@ export class RestoringCluster extends RunningCluster {
   /** One whose restore was not reconciled yet. */
   static async prepare(scenario: Scenario = {}): Promise<RestoringCluster> {
     const { replicas = 3, wanted, source = earlierCluster } = scenario;
-    const kube = await new RestoringCluster().start({ replicas });
+    const kube = await new RestoringCluster().start({ replicas, ...scenario.spec });
     await kube.#backUp(source(kube));
     kube.world.observe(({ type }) => (kube.replacements += Number(type === 'restore')));
     const spec = { cluster: 'bao', source: { cluster: 'source' }, ...wanted };

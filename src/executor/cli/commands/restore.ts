@@ -1,11 +1,9 @@
-import { toleratedWarning } from '../../../archive/archive.ts';
 import process from 'node:process';
-import { describeKeyChanges } from '../../../api/key-changes.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { confirm, type Question } from '../../../base/prompt.ts';
 import { parseDuration } from '../../../base/units.ts';
-import { flag, joinWords, note, sentences, warning, words, type Words } from '../../../base/words.ts';
+import { flag, joinWords, sentences, words } from '../../../base/words.ts';
 import { parseObjectKey } from '../../../archive/keys.ts';
 import { hasStore, openRepository } from '../../config/repository.ts';
 import { loginCredentials } from '../../config/server-login.ts';
@@ -29,16 +27,15 @@ import {
 import { restoreAndRecord, type Tracking } from '../../operations/restore/track.ts';
 import { nextSteps, refuseLatest, undoCommand } from '../restore-advice.ts';
 import { obtainConsent } from '../restore-consent.ts';
-import { tryKeys, type KeyTrial } from '../restore-keys.ts';
+import { tryKeys } from '../restore-keys.ts';
+import { dryRun, logLines, planText, warningsOf, type Prepared } from '../restore-plan.ts';
 import { restoredResult } from '../restore-result.ts';
-import { cloneWarning, describePlan, type RestorePlan } from '../../operations/restore/plan.ts';
 import {
   planRestore,
   raftAddressOf,
   requirePermission,
   type RestoreInput,
 } from '../../operations/restore/restore.ts';
-import { rootKeyWarning, rootSealKeyOf } from '../../operations/check/root-key.ts';
 import { withBackup } from '../with-backup.ts';
 
 const DEFAULT_WAIT = '5m';
@@ -136,27 +133,6 @@ export const restoreCommand: Command = {
   },
 };
 
-/** A restore that has passed all checks which need no consent. */
-interface Prepared {
-  readonly restore: RestoreInput;
-  readonly plan: RestorePlan;
-  readonly trial: KeyTrial;
-}
-
-function planText(input: CommandInput, { plan, trial }: Prepared): Words {
-  return describePlan(plan, { undo: undoOf(input), tried: trial.words }, input.now());
-}
-
-/** What a run without a terminal logs of its plan. A Job cannot be given keys. */
-function logLines({ settings }: CommandInput, { restore, plan, trial }: Prepared): Words[] {
-  const lacksKeys = restore.force && settings.jobName === undefined;
-  return [
-    ...plan.waived.lines.map((line) => warning(`--force: ${line}`)),
-    ...describeKeyChanges(plan.keys).map((line) => note(line)),
-    ...(trial.opened ? [trial.words] : lacksKeys ? [warning(trial.words)] : []),
-  ];
-}
-
 /** Shows the plan, asks on a terminal, and restores. */
 async function replace(
   input: CommandInput,
@@ -220,53 +196,6 @@ function statedBy({
     });
   }
   return { isTest: test === true, takesOver: takeOver === true, origin, accepted: acceptedBackup };
-}
-
-function warningsOf(plan: RestorePlan, { cluster }: RestoreInput): Words[] {
-  const warnings = [
-    toleratedWarning(plan.archive),
-    rootKeyWarning(plan.archive),
-    cloneWarning(plan, cluster.addresses),
-  ];
-  return warnings.filter((each) => each !== undefined).map(warning);
-}
-
-function undoOf({ options, settings }: CommandInput): string {
-  if (options.skipBackup === true) return 'not possible: --skip-backup is given';
-  if (!hasStore(settings)) return 'not possible: there is no --bucket for a backup of the current data';
-  return process.stdin.isTTY
-    ? 'the current data is backed up first, if login and store allow it'
-    : 'not possible: without a terminal the current data is not backed up first';
-}
-
-async function dryRun(input: CommandInput, prepared: Prepared): Promise<CommandResult> {
-  const { restore, plan, trial } = prepared;
-  await requirePermission(restore);
-  const { backup, archive, target, waived, keys } = plan;
-  const checked = restore.force
-    ? 'The backup is complete, and --force waives the checks that are listed above.'
-    : 'The backup has passed the checks, but OpenBao checks the seal key only when it receives the backup.';
-  const verified = { key: backup.key, sealKeyId: archive.sealKeyId, rootSealKeyId: rootSealKeyOf(archive) };
-  return {
-    data: {
-      dryRun: true,
-      verified,
-      target,
-      waived: waived.kinds,
-      keys,
-      keysTried: trial.opened !== undefined,
-      steps: plan.steps.kinds,
-    },
-    text: joinWords(
-      [
-        planText(input, prepared),
-        ...warningsOf(plan, restore),
-        '',
-        `Dry run: nothing was restored. ${checked}`,
-      ],
-      '\n',
-    ),
-  };
 }
 
 function askAndBackUp(

@@ -56,7 +56,7 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
       ? await verifyStored(repository, manifest, input)
       : await reader.verify(key, { ...input, progress: (read) => input.progress(read, manifest?.bytes) });
     if (manifest !== undefined) requireDescribed(manifest, archive);
-    const { bytes, sha256, raft, sealKeyId } = archive;
+    const { bytes, sha256, raft, sealKeyId, hasAuditDevices } = archive;
     const warnings = [toleratedWarning(archive), rootKeyWarning(archive)].filter(
       (each) => each !== undefined,
     );
@@ -70,6 +70,7 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
       started: manifest?.started.toISOString(),
       openbaoVersion: version,
       members: archive.members.length === 0 ? undefined : archive.members.map(({ id }) => id),
+      hasAuditDevices,
       ...side,
       ...(doubts[0] && { doubt: { reason: doubts[0].reason, alternative: doubts[0].alternative } }),
       ...(discarded && { discarded: { restored: discarded.alternative } }),

@@ -40,10 +40,11 @@ export interface RestorePlan {
  * What a restore would do, to read before agreeing.
  * @param undo how to get the current data back
  * @param tried what became of the user's keys
+ * @param audit what is known of the backup's audit devices
  */
 export function describePlan(
   plan: RestorePlan,
-  { undo, tried }: { readonly undo: string; readonly tried: Words },
+  { undo, tried, audit }: { readonly undo: string; readonly tried: Words; readonly audit: readonly Words[] },
   now: Date,
 ): Words {
   const { target, waived, keys, steps, backup } = plan;
@@ -55,6 +56,7 @@ export function describePlan(
     ...describeBackup(plan, now),
     `Lost    ${lossOf(target, backup)}`,
     ...section('Keys', [...(ofKeys.length === 0 ? ['No key changes.'] : ofKeys), tried]),
+    ...section('Audit', audit),
     ...section('Forced', waived.lines),
     `Undo    ${undo}`,
     ...steps.lines.map((line, index) => `${index === 0 ? 'Then' : '    '}    ${index + 1}. ${line}`),

@@ -15,11 +15,12 @@ export async function readWhole({ chunks }: Pick<SandboxInput, 'chunks'>): Promi
 export async function serve(
   snapshot: Buffer,
   { seal }: Pick<SandboxInput, 'seal'>,
-): Promise<Pick<Sandbox, 'node' | 'open' | 'close'>> {
+): Promise<Pick<Sandbox, 'node' | 'open' | 'readAuditDevices' | 'close'>> {
   const { process, outside } = host();
   const options = (seal?.options ?? {}) as Record<string, string>;
   const open = await process.request(() => outside.openSandbox(process, snapshot, options));
   if (open === undefined) throw new Failure('rehearsal-failed', 'the sandbox stayed sealed');
   const node = new OpenBaoNode({ timeout: 60_000 }, open.address);
-  return { node, open, close: () => Promise.try(open.close).finally(() => node.close()) };
+  const readAuditDevices = () => Promise.resolve(open.auditDevices);
+  return { node, open, readAuditDevices, close: () => Promise.try(open.close).finally(() => node.close()) };
 }

@@ -9,5 +9,6 @@ export async function openSandbox(input: SandboxInput): Promise<Sandbox> {
   const archive = await verifyStream(Readable.from([Buffer.from(snapshot)]));
   input.onStage('verified');
   input.onStage('accepted');
-  return { archive, ...(await serve(snapshot, input)), plugins: [], auditDevices: () => Promise.resolve([]) };
+  const ofEarlierReleases = { auditDevices: () => Promise.resolve([]) };
+  return { archive, ...(await serve(snapshot, input)), plugins: [], ...ofEarlierReleases };
 }

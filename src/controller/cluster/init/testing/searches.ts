@@ -1,9 +1,10 @@
 import { merge } from '../../../../api/testing/examples.ts';
-import { Job, Pod } from '../../../../kube/kinds.ts';
+import { Job, PersistentVolumeClaim, Pod } from '../../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../../model/clusters.ts';
 import { digestOf } from '../../../../seal-keys/keys.ts';
 import { endJob } from '../../../testing/end-job.ts';
 import { OperatorFixture } from '../../../testing/operator-fixture.ts';
+import { PLACEHOLDER_MOUNT } from '../placeholder.ts';
 
 /** A cluster that starts from its own folder. */
 export const SPEC = { backup: { schedule: '0 3 * * *', target: { bucket: 'backups' } }, initFrom: {} };
@@ -45,5 +46,22 @@ export async function searched(
   kube.putCluster('bao', merge(SPEC, spec));
   if (key !== null) kube.putSealKey('bao', key);
   await find(kube, report);
+  return kube;
+}
+
+/** Lets the first member serve. */
+export function serve(kube: OperatorFixture, data: 'placeholder' | 'real'): void {
+  if (kube.get(PersistentVolumeClaim, 'data-bao-0') === undefined) kube.putVolume('bao', 'bao-0');
+  kube.putMember('bao', 'bao-0', { ready: true, labels: { 'openbao-active': 'true' } });
+  kube.openbao.serve(['bao-0']);
+  if (data === 'placeholder')
+    kube.openbao.request('POST', `sys/auth/${PLACEHOLDER_MOUNT}`, { type: 'userpass' });
+  kube.openbao.override('bao-0', 'sys/health', { cluster_id: data });
+}
+
+/** A cluster whose placeholder serves. */
+export async function started(): Promise<OperatorFixture> {
+  const kube = await searched();
+  serve(kube, 'placeholder');
   return kube;
 }

@@ -1,0 +1,48 @@
+import type { RestoreStatus } from '../../api/restore.ts';
+import type { Phase } from '../../model/restores.ts';
+import type { Observed } from './observed.ts';
+
+/**
+ * What can be done in a step:
+ * - `run`: create the Job that verifies the backup, that reads its audit devices, that checks the members' isolation, or that backs up the current data
+ * - `create`: create the Job that replaces the data, suspended
+ * - `release`: let that Job create its pod
+ * - `permit`: let that pod run
+ * - `cancel`: delete it
+ * - `restart`: delete the pod of a member, unless it may have the only copy of the data
+ * - `log in`: check that the operator can log in, and repair its login if it cannot
+ */
+export type Act = 'run' | 'create' | 'release' | 'permit' | 'cancel' | 'restart' | 'log in';
+
+/** The status fields that the verification of the backup sets. */
+export type VerifiedBackup = Pick<
+  RestoreStatus,
+  'key' | 'audit' | 'sealKeyId' | 'rootSealKeyId' | 'sealType' | 'steps'
+>;
+
+/** One row of the table in `phases.ts`: the first matching row of a phase decides. */
+export interface Row {
+  readonly when: (seen: Observed) => boolean;
+  readonly act?: Act;
+  /** The next phase; unchanged by default. */
+  readonly next?: Phase;
+  /** The status message. For `Failed` it is only the cause. */
+  readonly message: (seen: Observed) => string;
+  /** Further status fields. */
+  readonly keep?: (
+    seen: Observed,
+  ) => Pick<
+    RestoreStatus,
+    | keyof VerifiedBackup
+    | 'keys'
+    | 'snapshot'
+    | 'job'
+    | 'waitingForUser'
+    | 'warning'
+    | 'failureCode'
+    | 'refusal'
+  >;
+}
+
+/** Milliseconds that a restore waits for its cluster, or for OpenBao. Starting a day late would surprise users. */
+export const START_TIMEOUT = 60 * 60_000;

@@ -1,0 +1,96 @@
+/** The plan of a restore, as a terminal, a log and a dry run show it. */
+import process from 'node:process';
+import { describeKeyChanges } from '../../api/key-changes.ts';
+import { toleratedWarning } from '../../archive/archive.ts';
+import { joinWords, note, warning, type Words } from '../../base/words.ts';
+import { hasStore } from '../config/repository.ts';
+import { rootKeyWarning, rootSealKeyOf } from '../operations/check/root-key.ts';
+import { cloneWarning, describePlan, type RestorePlan } from '../operations/restore/plan.ts';
+import { requirePermission, type RestoreInput } from '../operations/restore/restore.ts';
+import type { CommandInput, CommandResult } from './command.ts';
+import { auditLines } from './restore-audit.ts';
+import type { KeyTrial } from './restore-keys.ts';
+
+/** A restore that has passed all checks which need no consent. */
+export interface Prepared {
+  readonly restore: RestoreInput;
+  readonly plan: RestorePlan;
+  readonly trial: KeyTrial;
+}
+
+/** The plan, to read before agreeing. */
+export function planText(input: CommandInput, prepared: Prepared): Words {
+  const { plan, trial } = prepared;
+  return describePlan(
+    plan,
+    { undo: undoOf(input), tried: trial.words, audit: auditOf(prepared) },
+    input.now(),
+  );
+}
+
+function auditOf({ restore, plan, trial }: Prepared): Words[] {
+  return auditLines(plan, trial, restore.side.sealType === 'shamir');
+}
+
+/** What a run without a terminal logs of its plan. A Job cannot be given keys. */
+export function logLines({ settings }: CommandInput, prepared: Prepared): Words[] {
+  const { restore, plan, trial } = prepared;
+  const lacksKeys = restore.force && settings.jobName === undefined;
+  return [
+    ...plan.waived.lines.map((line) => warning(`--force: ${line}`)),
+    ...describeKeyChanges(plan.keys).map((line) => note(line)),
+    ...(trial.opened ? [trial.words] : lacksKeys ? [warning(trial.words)] : []),
+    ...(settings.jobName === undefined ? auditOf(prepared) : []),
+  ];
+}
+
+/** What is doubtful about the backup of a plan. */
+export function warningsOf(plan: RestorePlan, { cluster }: RestoreInput): Words[] {
+  const warnings = [
+    toleratedWarning(plan.archive),
+    rootKeyWarning(plan.archive),
+    cloneWarning(plan, cluster.addresses),
+  ];
+  return warnings.filter((each) => each !== undefined).map(warning);
+}
+
+function undoOf({ options, settings }: CommandInput): string {
+  if (options.skipBackup === true) return 'not possible: --skip-backup is given';
+  if (!hasStore(settings)) return 'not possible: there is no --bucket for a backup of the current data';
+  return process.stdin.isTTY
+    ? 'the current data is backed up first, if login and store allow it'
+    : 'not possible: without a terminal the current data is not backed up first';
+}
+
+/** The result of `--dry-run`. */
+export async function dryRun(input: CommandInput, prepared: Prepared): Promise<CommandResult> {
+  const { restore, plan, trial } = prepared;
+  await requirePermission(restore);
+  const { backup, archive, target, waived, keys } = plan;
+  const checked = restore.force
+    ? 'The backup is complete, and --force waives the checks that are listed above.'
+    : 'The backup has passed the checks, but OpenBao checks the seal key only when it receives the backup.';
+  const { sealKeyId, hasAuditDevices } = archive;
+  const verified = { key: backup.key, sealKeyId, rootSealKeyId: rootSealKeyOf(archive), hasAuditDevices };
+  return {
+    data: {
+      dryRun: true,
+      verified,
+      target,
+      waived: waived.kinds,
+      keys,
+      keysTried: trial.opened !== undefined,
+      steps: plan.steps.kinds,
+      auditDevices: trial.opened?.auditDevices,
+    },
+    text: joinWords(
+      [
+        planText(input, prepared),
+        ...warningsOf(plan, restore),
+        '',
+        `Dry run: nothing was restored. ${checked}`,
+      ],
+      '\n',
+    ),
+  };
+}
