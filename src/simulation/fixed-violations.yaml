@@ -2357,6 +2357,26 @@
       - { do: followStatus, line: 0 }
       - { do: breakAuditDevice, mistake: prefix }
 
+- id: ready/outage-by-restore
+  says: A backup is restored whose audit device writes to a volume that is gone.
+  history:
+    site: kubernetes
+    seed: 1
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
+    steps:
+      - { do: removeAuditVolume }
+      - { do: restore, row: -1, fromCopy: false, patienceSeconds: 120 }
+
+- id: ready/outage-by-restore
+  says: A lost cluster starts with a backup whose audit device writes to a volume that is gone.
+  history:
+    site: kubernetes
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
+    steps:
+      - { do: removeAuditVolume }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: before, losesDisk: -1, returns: all }
+
 - id: old-disk/serves
   says: Disks from before a blue/green upgrade or a rebuild return, and serve.
   history:

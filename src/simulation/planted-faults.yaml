@@ -251,6 +251,20 @@
     steps:
       - { do: breakAuditDevice, mistake: option }
 
+- id: ready/outage-by-restore
+  says: A restore ignores the audit devices of its backup.
+  plant:
+    file: controller/restore/audit.ts
+    replace: if (devices.length === 0) return undefined;
+    with: if (devices.length >= 0) return undefined;
+  history:
+    site: kubernetes
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
+    steps:
+      - { do: removeAuditVolume }
+      - { do: restore, row: -1, fromCopy: false, patienceSeconds: 120 }
+
 - id: old-disk/offered-rescue
   says: No backup is ever ahead of a disk.
   plant:

@@ -1,4 +1,7 @@
+import { hasBegun, OpenBaoRestores } from '../../model/restores.ts';
 import type { Scene } from '../model/scene.ts';
+import { setsUpAudit } from '../openbao/audit.ts';
+import type { AppliedRestore } from '../openbao/openbao.ts';
 import { KubernetesSite } from '../world/kubernetes-site.ts';
 import { MINUTE } from '../world/world.ts';
 import type { Checker } from './checker.ts';
@@ -19,6 +22,10 @@ export const ready: Checker = {
     const { world, site, model, ask } = scene;
     if (!(site instanceof KubernetesSite)) return {};
     return {
+      observe(observation) {
+        if (observation.type === 'restore' && isUnwarnedOutage(site, observation.restore))
+          violated('outage-by-restore', 'an OpenBaoRestore has sent data with which no member can lead');
+      },
       async afterStep() {
         if (model.mustKeepServing && !site.serves)
           violated('outage-by-rollout', 'the operator has replaced the last member that could lead');
@@ -38,6 +45,14 @@ export const ready: Checker = {
     };
   },
 };
+
+/** An earlier executor cannot read audit devices. The restore then says so, and goes on. */
+function isUnwarnedOutage(site: KubernetesSite, { leader, now }: AppliedRestore): boolean {
+  if (!site.isProduction(leader) || setsUpAudit(now, leader.settings.audit)) return false;
+  return site.kubernetes.api
+    .list(OpenBaoRestores)
+    .some((restore) => hasBegun(restore) && restore.status?.audit?.notChecked === undefined);
+}
 
 async function untruthIn({
   site,

@@ -22,7 +22,7 @@ type Helps = (scene: InKubernetes, command: string) => boolean;
 
 /** The commands that change something. All others, such as `describe`, leave a person to find the way alone. */
 const ACTIONS: readonly (readonly [begins: string, Action, Helps?])[] = [
-  ['kubectl edit openbaocluster', undoMistake, ({ site }) => site.cluster.auditMistake !== undefined],
+  ['kubectl edit openbaocluster', repairAudit, mayRepairAudit],
   ['kubectl logs', makeRoom, (scene, command) => withFullVolume(scene, command.split(' ')) !== undefined],
   ['kubectl openbao restore', (scene, words) => restoreByPlugin(scene, withSource(scene, words))],
   ['kubectl openbao recover', recoverEngine],
@@ -112,8 +112,14 @@ function removeInitFrom({ site }: InKubernetes): undefined {
   return undefined;
 }
 
-function undoMistake({ site }: InKubernetes): undefined {
-  site.cluster = { ...site.cluster, auditMistake: undefined };
+function mayRepairAudit({ site: { cluster } }: InKubernetes): boolean {
+  return cluster.auditMistake !== undefined || cluster.auditMove === 'without-volume';
+}
+
+/** Undoes a wrong edit of the audit device, and puts its volume back. */
+function repairAudit({ site }: InKubernetes): undefined {
+  const auditMove = site.cluster.auditMove && 'keeps-volume';
+  site.cluster = { ...site.cluster, auditMistake: undefined, auditMove };
   site.apply();
   return undefined;
 }

@@ -9,6 +9,8 @@ export interface ClusterSettings {
   readonly hasInitFrom: boolean;
   /** Whether it has the manual's audit device, which writes to a volume. */
   readonly hasAuditLog?: boolean;
+  /** How far that log has moved to stdout. Earlier backups still need the volume. */
+  readonly auditMove?: 'keeps-volume' | 'without-volume' | undefined;
   readonly auditMistake?: AuditMistake | undefined;
 }
 
@@ -36,20 +38,21 @@ export function clusterManifest(cluster: ClusterSettings, backup: BackupSettings
   const spec = {
     ...{ replicas, version, upgrade: { strategy, preUpgradeSnapshot: true }, backup: backupSpec(backup) },
     ...(hasInitFrom && { initFrom: {} }),
-    ...(cluster.hasAuditLog && auditSpec(cluster.auditMistake)),
+    ...(cluster.hasAuditLog && auditSpec(cluster)),
   };
   return { metadata: { namespace: NAMESPACE, name: CLUSTER }, spec };
 }
 
-function auditSpec(mistake: AuditMistake | undefined): object {
+function auditSpec({ auditMistake: mistake, auditMove: move }: ClusterSettings): object {
   const device = (name: string, options: object): object => ({ file: { [name]: { options } } });
-  if (mistake === 'volume') return { configuration: { audit: [device('stdout', { file_path: 'stdout' })] } };
-  const audit = [
+  const toStdout = [device('stdout', { file_path: 'stdout' })];
+  if (mistake === 'volume' || move === 'without-volume') return { configuration: { audit: toStdout } };
+  const toFile = [
     device('file', { file_path: '/openbao/audit/audit.log', ...(mistake === 'option' && { mode: '0640' }) }),
     ...(mistake === 'prefix' ? [device('other', { file_path: 'stdout', prefix: 'bao' })] : []),
   ];
   return {
-    configuration: { audit },
+    configuration: { audit: move === undefined ? toFile : toStdout },
     volumes: [{ name: 'audit', emptyDir: {} }],
     volumeMounts: [{ name: 'audit', mountPath: '/openbao/audit' }],
   };

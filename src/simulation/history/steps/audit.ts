@@ -16,7 +16,7 @@ const MISTAKES: Readonly<Record<AuditMistake, string>> = {
 };
 
 function addAuditLog({ site }: Scene<KubernetesSite>): void {
-  site.cluster = { ...site.cluster, hasAuditLog: true };
+  site.cluster = { ...site.cluster, hasAuditLog: true, auditMove: undefined };
   site.apply();
 }
 
@@ -47,6 +47,21 @@ export const AUDIT_STEPS = [
       if (leader === undefined) return undefined;
       leader.failsAudit = true;
       return `The volume of the audit log of ${leader.settings.id} is full.`;
+    },
+  }),
+  step('removeAuditVolume', {
+    weight: 1,
+    async run(scene) {
+      const { site } = scene;
+      if (site.cluster.auditMistake !== undefined || (await auditedLeader(scene)) === undefined)
+        return undefined;
+      await site.backUp();
+      for (const auditMove of ['keeps-volume', 'without-volume'] as const) {
+        site.cluster = { ...site.cluster, auditMove };
+        site.apply();
+        await site.settle();
+      }
+      return 'A person backs up, moves the audit log to stdout, and then removes its volume.';
     },
   }),
   step('breakAuditDevice', {
