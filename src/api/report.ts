@@ -4,6 +4,7 @@ import { auditDeviceSchema } from './audit-device.ts';
 import { choiceSchema } from './candidates.ts';
 import { keyChangesSchema } from './key-changes.ts';
 import { lossListSchema } from './losses.ts';
+import { previewSchema } from './preview.ts';
 import { productSchema } from './product.ts';
 import { protectionSchema, splitPoliciesSchema } from './protection.ts';
 import { tokenEndSchema } from './token-end.ts';
@@ -280,7 +281,11 @@ const resultSchema = z.looseObject({
   sandboxNotes: z.array(z.string()).optional().catch(undefined),
   /** The backup that replaced the data; `proven` if the run saw that the old data is gone. */
   restored: z.object({ key: z.string(), proven: z.boolean() }).optional().catch(undefined),
-  /** For `restore`: the keys that it puts back. Missing from older executors. */
+  /** For `restore --dry-run` with keys, and `compare BACKUP live`: what a restore would change. */
+  preview: previewSchema.optional().catch(undefined),
+  /** For `restore --dry-run` with keys: why there is no `preview`. The run succeeds all the same. */
+  previewFailure: failureSchema.optional().catch(undefined),
+  /** For `restore` and `compare BACKUP live`: the keys that a restore puts back. Missing from older executors. */
   keys: keyChangesSchema.optional().catch(undefined),
   rehearsal: rehearsalSchema.optional().catch(undefined),
   /** The destination of `copy` after the run. */

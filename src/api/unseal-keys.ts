@@ -29,8 +29,13 @@ export interface UnsealKeys {
   readonly threshold: number;
 }
 
+/** Whether a terminal may be asked for keys that are missing. */
+export interface Asking {
+  readonly mayAsk: boolean;
+}
+
 /** Gives the keys for a backup; undefined if the user has none. */
-export type UnsealKeySource = (threshold: number) => Promise<UnsealKeys | undefined>;
+export type UnsealKeySource = (threshold: number, asking?: Asking) => Promise<UnsealKeys | undefined>;
 
 /** A backup stays sealed for lack of unseal keys. The report has their number, so that the plugin can ask for them. */
 export class NeedsUnsealKeys extends Failure {
@@ -63,8 +68,9 @@ export function unsealKeySource(
     if (!logged.has(text)) log((isDamaged ? warning : note)(words`${FLAG}: ${text}, and is not used`));
     logged.add(text);
   };
-  return async (threshold) => {
-    if (found === undefined && terminal?.stdin.isTTY && terminal.stderr.isTTY) {
+  const canAsk = terminal?.stdin.isTTY === true && terminal.stderr.isTTY;
+  return async (threshold, { mayAsk } = { mayAsk: true }) => {
+    if (found === undefined && canAsk && mayAsk) {
       // A log line also ends a line of progress.
       log('The backup has a Shamir seal. Enter its unseal keys, or nothing to go on without them.');
       found = await askForKeys(threshold, terminal, signal);

@@ -90,6 +90,9 @@ export function exceededLimit(
   return undefined;
 }
 
+/** The reason of an {@link abortedRead}. */
+export const ABORTED_READ = 'AbortedRead';
+
 /**
  * The failure of a reader that aborted by itself: `no-leader` when the leadership changes, and `server-failed` when a standby is
  * slow, so that another server can be read; `yielded` when the next try would be as slow.
@@ -99,5 +102,8 @@ export function abortedRead(
   what: string,
   hint: Words,
 ): Failure {
-  return new Failure(code, `${what}; aborted so that another member can become leader`, { hint });
+  return new Failure(code, `${what}; aborted so that another member can become leader`, {
+    hint,
+    reason: ABORTED_READ,
+  });
 }

@@ -28,6 +28,7 @@ const [UNBOUND, BOUND] = [1, 2];
 const keySchema = z.base64().transform((text) => Buffer.from(text, 'base64'));
 /** An AES-256 key as Go writes it into JSON. */
 export const aesKeySchema = keySchema.refine(({ length }) => length === KEY_BYTES);
+const rootKeyCopySchema = z.object({ Value: aesKeySchema });
 const keyringSchema = z.object({ Keys: z.array(z.object({ Term: z.int(), Value: aesKeySchema })) });
 
 /** Decrypts what a static or Shamir seal has encrypted; undefined if it was another key. */
@@ -40,8 +41,11 @@ export function unseal(blob: Buffer, sealKey: Buffer): Buffer | undefined {
  * @param stored the value of {@link STORED_ROOT_KEY}
  */
 export function decryptRootKey(stored: Buffer, sealKey: Buffer): Buffer | undefined {
-  const json = unseal(stored, sealKey)?.toString();
-  return json === undefined ? undefined : z.array(keySchema).safeParse(parseJson(json)).data?.[0];
+  return jsonIn(unseal(stored, sealKey), z.array(keySchema))?.[0];
+}
+
+function jsonIn<T>(plaintext: Buffer | undefined, schema: z.ZodType<T>): T | undefined {
+  return plaintext && schema.safeParse(parseJson(plaintext.toString())).data;
 }
 
 /**
@@ -65,8 +69,10 @@ function requireKnownVersion(value: Buffer): void {
 /** All keys that a cluster has ever encrypted its entries with, by their terms. */
 export class Keyring {
   readonly #byTerm: ReadonlyMap<number, KeyObject>;
+  readonly #rootKey: Buffer;
 
-  private constructor(byTerm: ReadonlyMap<number, KeyObject>) {
+  private constructor(byTerm: ReadonlyMap<number, KeyObject>, rootKey: Buffer) {
+    this.#rootKey = rootKey;
     this.#byTerm = byTerm;
   }
 
@@ -84,17 +90,28 @@ export class Keyring {
     if (keyring === undefined) throw new UnknownLayout('has no keyring where it is expected');
     requireKnownVersion(keyring);
     const unsealed = sealKeys.flatMap((key) => (stored && decryptRootKey(stored, key)) ?? []);
-    const [json] = [...rootKeys, ...unsealed].flatMap((key) => decryptEntry(key, KEYRING, keyring) ?? []);
-    if (json === undefined) {
+    const rootKey = [...rootKeys, ...unsealed].find((key) => opensKeyring(keyring, key));
+    if (rootKey === undefined) {
       if (stored === undefined)
         throw new UnknownLayout('has no stored root key, like the data of an old Vault');
       if (unsealed.length > 0)
         throw new UnknownLayout('has a keyring that its own root key does not decrypt');
       return undefined;
     }
-    const keys = keyringSchema.safeParse(parseJson(json.toString())).data?.Keys;
+    const keys = jsonIn(decryptEntry(rootKey, KEYRING, keyring), keyringSchema)?.Keys;
     if (keys === undefined) throw new UnknownLayout('has a keyring of an unknown format');
-    return new Keyring(new Map(keys.map(({ Term, Value }) => [Term, createSecretKey(Value)])));
+    return new Keyring(new Map(keys.map(({ Term, Value }) => [Term, createSecretKey(Value)])), rootKey);
+  }
+
+  /**
+   * The root keys that may open another snapshot of the same cluster: its own, and that of the other unless its encryption key is newer.
+   * @param copies the entries in which the other has its root key under its newest encryption key, for its standbys
+   */
+  rootKeysWith(copies: readonly (readonly [key: string, value: Buffer])[]): Buffer[] {
+    const inCopies = copies.flatMap(
+      ([key, value]) => jsonIn(this.decrypt(key, value), rootKeyCopySchema)?.Value ?? [],
+    );
+    return [this.#rootKey, ...inCopies];
   }
 
   /**

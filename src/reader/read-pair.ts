@@ -16,21 +16,32 @@ type Pair<T> = readonly [T, T];
  * @throws {Failure} as `readBackup`. Damage names the key of its snapshot.
  */
 export async function readPair(one: BackupInput, other: BackupInput): Promise<[ReadBackup, ReadBackup]> {
-  const first = new PairReading([one, other], new Set());
-  const results = await first.run();
+  const { pair, unfinished } = await readPairOnce(one, other);
   // The key of a version does not show its secret, and by then the unchanged secrets have passed.
-  return first.withStrays.size === 0 ? results : new PairReading([one, other], first.withStrays).run();
+  return unfinished.size === 0 ? pair : new PairReading([one, other], unfinished).run();
+}
+
+/**
+ * As {@link readPair}, for a snapshot that can be read only once.
+ * @returns also the UUIDs of the engines that would need the second pass: a secret that is left out there may be unreadable on one side
+ */
+export async function readPairOnce(
+  one: BackupInput,
+  other: BackupInput,
+): Promise<{ readonly pair: [ReadBackup, ReadBackup]; readonly unfinished: ReadonlySet<string> }> {
+  const reading = new PairReading([one, other], new Set());
+  return { pair: await reading.run(), unfinished: reading.withStrays };
 }
 
 class PairReading {
-  /** The engines in which a version has changed although its metadata has not, as after a deletion that was cut short. */
+  /** The UUIDs of the engines in which a version has changed although its metadata has not, as after a deletion that was cut short. */
   readonly withStrays = new Set<string>();
   readonly #inputs: Pair<BackupInput>;
   readonly #times: Pair<Date>;
   readonly #collectors: Pair<Collector>;
   readonly #keptWhole: ReadonlySet<string>;
 
-  /** @param keptWhole the engines of which no secret is left out, by the beginnings of their keys */
+  /** @param keptWhole the engines of which no secret is left out, by their UUIDs */
   constructor(inputs: Pair<BackupInput>, keptWhole: ReadonlySet<string>) {
     const collectorOf = ({ keys }: BackupInput): Collector => new Collector({ kind: 'latest' }, keys);
     this.#inputs = inputs;
@@ -99,7 +110,7 @@ class PairReading {
     value: Buffer,
   ): boolean {
     if (one === undefined || one.constructor !== other?.constructor) return false;
-    if (one.input.mount.path !== other.input.mount.path || this.#keptWhole.has(one.input.prefix))
+    if (one.input.mount.path !== other.input.mount.path || this.#keptWhole.has(one.input.mount.uuid))
       return false;
     if (!(one instanceof VersionedEngine)) return true;
     return this.#collectors[0].guarded(one, () => one.isSameAt(key, value, this.#times)) === true;
@@ -109,7 +120,7 @@ class PairReading {
     const collector = this.#collectors[side];
     const engine = collector.engineAt(key);
     if (engine instanceof VersionedEngine && engine.isStrayVersion(key))
-      this.withStrays.add(engine.input.prefix);
+      this.withStrays.add(engine.input.mount.uuid);
     collector.add(key, value);
   }
 }

@@ -9,7 +9,7 @@ const OLDER_EXECUTOR =
 
 /** Formats the differences, one per line. */
 export function describeCompared(compared: Compared): string {
-  const { from, to, clusters, parts, moreParts, engineIds = {}, skipped, unreadable = [] } = compared;
+  const { from, to, clusters, parts, moreParts, engineIds = {} } = compared;
   const withId = (path: string): string => printableName(path) + describeIds(engineIds[path]);
   const lines = PARTS.flatMap((part) =>
     section(part, parts[part], part === 'secrets engines' ? withId : undefined),
@@ -18,9 +18,6 @@ export function describeCompared(compared: Compared): string {
   const listed = new Set(Object.values(parts['secrets engines']).flat());
   const kept = Object.keys(engineIds).filter((path) => !listed.has(path));
   const same = ['', 'No difference in namespaces, secrets engines, auth methods, policies or KV secrets.'];
-  const gaps = skipped?.map(
-    ({ namespace, reason }) => `Not compared: the namespace ${namespace}, which is ${reason}.`,
-  ) ?? [OLDER_EXECUTOR];
   return [
     `from ${from}`,
     `to   ${to}`,
@@ -33,12 +30,25 @@ export function describeCompared(compared: Compared): string {
       ? []
       : ['', 'secrets engines in both backups', ...kept.map((path) => `    ${withId(path)}`)]),
     '',
+    ...describeGaps(compared),
+  ].join('\n');
+}
+
+/** What a comparison has left out, one per line. */
+export function describeGaps({
+  skipped,
+  unreadable = [],
+}: Pick<Compared, 'skipped' | 'unreadable'>): string[] {
+  const namespaces = skipped?.map(
+    ({ namespace, reason }) => `Not compared: the namespace ${printableName(namespace)}, which is ${reason}.`,
+  );
+  return [
     NOT_COMPARED,
-    ...gaps,
+    ...(namespaces ?? [OLDER_EXECUTOR]),
     ...unreadable.map(
       (path) => `Not compared: ${printableName(path)}, which OpenBao lists but does not return.`,
     ),
-  ].join('\n');
+  ];
 }
 
 /** The first part of each UUID, as reports of lost data have it. */

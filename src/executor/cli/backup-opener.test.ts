@@ -1,22 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { readReport } from '../../api/report.ts';
 import { Namespace } from '../../reader/testing/namespace.ts';
 import { Storage } from '../../reader/testing/storage.ts';
 import { execute } from '../testing/command-line.ts';
+import { temporaryFiles } from '../testing/files.ts';
 
 // No run has a PATH, so none can start a server.
-const folder = mkdtempSync(join(tmpdir(), 'opener-'));
-afterAll(() => rmSync(folder, { recursive: true }));
-
-let files = 0;
-function write(content: string | Buffer): string {
-  const path = join(folder, `file-${(files += 1)}`);
-  writeFileSync(path, content);
-  return path;
-}
+const { folder, write } = temporaryFiles();
 
 function cluster(seed: string, type: 'static' | 'shamir' = 'static') {
   const storage = Storage.create(seed, type);

@@ -1,16 +1,15 @@
 import { machineSettings } from '../config/sandbox.ts';
 import { BackupOpener } from '../operations/open-backup.ts';
 import type { CommandInput, CommandResult } from './command.ts';
-import { onMachine, sealSettingsFor } from './sandbox-settings.ts';
+import { onMachine, sealSettingsFor, type KeyOptions } from './sandbox-settings.ts';
 
 /**
  * Opens the backups of a command that has `OPEN_SETTINGS`. Call it once for a command: it keeps the keys that were entered or found.
- * @param mayAsk whether it asks for unseal keys on a terminal
  * @throws {Failure} `config` at once for what is wrong whichever backup is opened
  */
-export function backupOpener(input: CommandInput, { mayAsk = true } = {}): BackupOpener {
+export function backupOpener(input: CommandInput, keys: KeyOptions = {}): BackupOpener {
   const { settings, env, log, signal } = input;
-  const sealFor = sealSettingsFor(input, mayAsk);
+  const sealFor = sealSettingsFor(input, keys);
   const usesSandbox = settings.sandbox === true;
   if (usesSandbox) machineSettings(settings, env);
   return new BackupOpener({

@@ -101,7 +101,8 @@ async function storedKeyOf(
   });
 }
 
-function isFile(path: string): boolean {
+/** Whether a path leads to a regular file. */
+export function isFile(path: string): boolean {
   try {
     return statSync(path).isFile();
   } catch {

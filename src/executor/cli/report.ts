@@ -1,7 +1,7 @@
 import { firstLosses } from '../../api/losses.ts';
-import type { ExecutorReport, ReportedResult } from '../../api/report.ts';
+import type { ExecutorReport, ReportedFailure, ReportedResult } from '../../api/report.ts';
 import type { Failure } from '../../base/failure.ts';
-import { KUBERNETES, renderAll } from '../../base/words.ts';
+import { KUBERNETES, renderAll, type Unworded } from '../../base/words.ts';
 import type { CommandResult } from './command.ts';
 
 /**
@@ -20,14 +20,14 @@ export function reportOf(
   failure: Failure | undefined,
   reader = KUBERNETES,
 ): ExecutorReport {
-  const failed = failure && {
-    code: failure.code,
-    exitCode: failure.exitCode,
-    message: failure.words,
-    ...(failure.hintWords !== undefined && { hint: failure.hintWords }),
-  };
+  const failed = failure && reportedFailureOf(failure);
   const data = renderAll<ReportedResult>({ ...(failed && { failure: failed }), ...result?.data }, reader);
   return { version: 1, command, ok: failure === undefined, ...data };
+}
+
+/** A failure as a report has it. */
+export function reportedFailureOf({ code, exitCode, words, hintWords }: Failure): Unworded<ReportedFailure> {
+  return { code, exitCode, message: words, ...(hintWords !== undefined && { hint: hintWords }) };
 }
 
 /** Fields that the operator reads, the most important first. All others are for people, and are in the log too. */

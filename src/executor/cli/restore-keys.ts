@@ -2,7 +2,8 @@
 import { NO_KEYS, WRONG_KEYS } from '../../api/unseal-keys.ts';
 import { asFailure, type Failure } from '../../base/failure.ts';
 import { flag, sentences, words, type Words } from '../../base/words.ts';
-import type { BackupOpener, BackupToOpen, TriedKeys } from '../operations/open-backup.ts';
+import type { BackupOpener, TriedKeys } from '../operations/open-backup.ts';
+import type { RestoreInput } from '../operations/restore/restore.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import { backupOpener } from './backup-opener.ts';
 import type { CommandInput } from './command.ts';
@@ -21,14 +22,14 @@ export interface KeyTrial {
  */
 export async function tryKeys(
   input: CommandInput,
-  backup: BackupToOpen,
-  isShamir: boolean,
+  { facts, repository: reader, side }: RestoreInput,
 ): Promise<KeyTrial> {
   const { options, signal } = input;
+  const isShamir = side.sealType === 'shamir';
   const mayAsk = (options.force === true || hasKeyFlag(input)) && options.yes !== true;
   try {
     const opener = backupOpener(input, { mayAsk });
-    const opened = { ...(await opener.tryKeys(backup)), opener };
+    const opened = { ...(await opener.tryKeys({ facts, reader })), opener };
     return {
       opened,
       words: `The ${isShamir ? 'unseal keys that you gave open' : 'seal that you gave opens'} the backup.`,

@@ -6,10 +6,16 @@ import { joinWords, note, warning, type Words } from '../../base/words.ts';
 import { hasStore } from '../config/repository.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../operations/check/root-key.ts';
 import { cloneWarning, describePlan, type RestorePlan } from '../operations/restore/plan.ts';
-import { requirePermission, type RestoreInput } from '../operations/restore/restore.ts';
+import {
+  planRestore,
+  requirePermission,
+  requireTarget,
+  type RestoreInput,
+} from '../operations/restore/restore.ts';
 import type { CommandInput, CommandResult } from './command.ts';
 import { auditLines } from './restore-audit.ts';
-import type { KeyTrial } from './restore-keys.ts';
+import { tryKeys, type KeyTrial } from './restore-keys.ts';
+import { tryPreview } from './restore-preview.ts';
 
 /** A restore that has passed all checks which need no consent. */
 export interface Prepared {
@@ -62,9 +68,12 @@ function undoOf({ options, settings }: CommandInput): string {
     : 'not possible: without a terminal the current data is not backed up first';
 }
 
-/** The result of `--dry-run`. */
-export async function dryRun(input: CommandInput, prepared: Prepared): Promise<CommandResult> {
-  const { restore, plan, trial } = prepared;
+/** `--dry-run`. Its preview comes before the plan, so that one snapshot of the live data serves both. */
+export async function dryRun(input: CommandInput, restore: RestoreInput): Promise<CommandResult> {
+  await requireTarget(restore);
+  const trial = await tryKeys(input, restore);
+  const { liveKeys, ...preview } = await tryPreview(restore, trial);
+  const plan = await planRestore({ ...restore, liveKeys });
   await requirePermission(restore);
   const { backup, archive, target, waived, keys } = plan;
   const checked = restore.force
@@ -82,11 +91,14 @@ export async function dryRun(input: CommandInput, prepared: Prepared): Promise<C
       keysTried: trial.opened !== undefined,
       steps: plan.steps.kinds,
       auditDevices: trial.opened?.auditDevices,
+      ...preview.data,
     },
     text: joinWords(
       [
-        planText(input, prepared),
+        planText(input, { restore, plan, trial }),
         ...warningsOf(plan, restore),
+        '',
+        preview.text,
         '',
         `Dry run: nothing was restored. ${checked}`,
       ],

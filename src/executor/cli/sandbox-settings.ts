@@ -15,19 +15,30 @@ import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 import type { CommandInput } from './command.ts';
 import { containerCommand } from './container-command.ts';
 
+/** Where a command gets unseal keys. */
+export interface KeyOptions {
+  /** Whether it asks on a terminal at all. */
+  readonly mayAsk?: boolean;
+  /** In place of the file and the terminal. */
+  readonly unsealKeys?: UnsealKeySource | undefined;
+}
+
 /**
  * Reads the seal or the unseal keys of a command's backups. Call it once for a command, so that it asks for unseal keys only once.
- * @param mayAsk whether it asks on a terminal at all
  * @throws {Failure} `config` at once for what is wrong whichever backup is opened
  */
-export function sealSettingsFor(input: CommandInput, mayAsk = true): SettingsFor<SealSettings> {
+export function sealSettingsFor(
+  input: CommandInput,
+  { mayAsk = true, unsealKeys }: KeyOptions = {},
+): SettingsFor<SealSettings> {
   const { settings, env, signal } = input;
   sealSettings(settings, env);
-  const source = unsealKeySource(settings.unsealKeysFile, mayAsk ? process : undefined, input);
-  return async (facts, reader) => {
+  const source = unsealKeys ?? unsealKeySource(settings.unsealKeysFile, mayAsk ? process : undefined, input);
+  return async (facts, reader, asking) => {
     const given = sealSettings(settings, env, facts);
+    const keys: UnsealKeySource = (threshold) => source(threshold, asking);
     const { seal } = given;
-    if (seal === undefined) return { ...given, ...(await unsealKeysFor(facts, reader, source, signal)) };
+    if (seal === undefined) return { ...given, ...(await unsealKeysFor(facts, reader, keys, signal)) };
     if (settings.jobName === undefined && settings.sealFile !== undefined) {
       const warnings = [...ambiguousFiles(seal, settings.sealFile), ...replacedOptions(seal, given.env)];
       for (const line of warnings) input.log(warning(line));

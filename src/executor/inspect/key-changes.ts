@@ -3,6 +3,8 @@
  * these keys only when they change, so equal bytes are an equal key.
  */
 import { NO_SHARES, type KeyChange, type KeyChanges } from '../../api/key-changes.ts';
+import type { VerifiedArchive } from '../../archive/archive.ts';
+import { sideOf, type SnapshotFacts } from '../../archive/facts.ts';
 import { hasOtherSealType, type BackupSide, type ServerSide } from '../../archive/fit.ts';
 import { sealKeyId } from '../../archive/seal.ts';
 import { STORED_ROOT_KEY } from '../../reader/keys.ts';
@@ -58,6 +60,16 @@ export function keyChangesOf(sides: KeySides): KeyChanges {
     ...change('NamespaceKeys', backup.hasSealableNamespaces === true ? 'unknown' : 'same'),
   ];
   return { changes, ...(isOtherCluster && { isOtherCluster }) };
+}
+
+/** Whether a backup has namespaces with their own seal. */
+export function hasSealableNamespaces({ engines }: VerifiedArchive): boolean {
+  return engines?.some(({ sealable }) => sealable) === true;
+}
+
+/** The live side as its snapshot alone shows it. Servers with an automatic seal report the shares of their recovery keys. */
+export function liveSideOf(facts: SnapshotFacts, entries: CoreEntries): KeySides['live'] {
+  return { ...sideOf(facts), shares: facts.shares ?? recoverySharesIn(entries), entries };
 }
 
 /** Whether the IDs of the clusters differ or, for a snapshot without a manifest, the entries that have them. */

@@ -80,11 +80,11 @@ export class KeyFinder {
    * Finds the keys of a backup, and proves them on its beginning. The rest is read only if they fail.
    * @throws {Failure} as {@link find}, also for a static seal
    */
-  async prove(backup: BackupToOpen, settings: SealSettings): Promise<OpenedCore & Pick<FoundKeys, 'used'>> {
+  async prove(backup: BackupToOpen, settings: SealSettings): Promise<OpenedCore & FoundKeys> {
     const stored = await this.#storedIn(backup, settings);
     const { keys, used, ids = [] } = await this.find(backup, { ...settings, stored });
     const core = openCore(stored, keys);
-    if (core !== undefined) return { ...core, used };
+    if (core !== undefined) return { ...core, keys, used };
     throw wrongStaticKey(await requireWhole(backup, this.#input.signal), ids);
   }
 

@@ -9,6 +9,7 @@ import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
 import { words, flag, note, warning, type Words } from '../../base/words.ts';
 import type { OpenedCore } from '../../reader/core.ts';
 import { UnknownLayout, WrongKey } from '../../reader/failures.ts';
+import type { Keys } from '../../reader/keys.ts';
 import { readBackup, type BackupInput } from '../../reader/read-backup.ts';
 import { readPair } from '../../reader/read-pair.ts';
 import type { Sandbox } from '../../sandbox/sandbox.ts';
@@ -30,9 +31,15 @@ type Read<T> = (backup: OpenedBackup) => Promise<T>;
 /** Opens a backup, and closes it when `read` is done. `read` must stay within the scope, and may be called more than once. */
 export type WithBackup = <T>(manifest: BackupFacts, scope: Scope, read: Read<T>) => Promise<T>;
 
-/** What keys that open a backup show of it. If a sandbox has proven them, the keyring is missing, and the audit devices may be. */
+/** A backup whose keys the reader has proven. */
+export interface ProvenBackup extends Pick<OpenedCore, 'keyring'> {
+  readonly facts: BackupFacts;
+  readonly input: BackupInput;
+}
+
+/** What keys that open a backup show of it. If a sandbox has tried them, `proven` is missing, and the audit devices may be. */
 export interface TriedKeys {
-  readonly keyring?: OpenedCore['keyring'];
+  readonly proven?: ProvenBackup;
   readonly auditDevices?: OpenedCore['auditDevices'] | undefined;
 }
 
@@ -124,15 +131,27 @@ export class BackupOpener {
     return this.#readerOrSandbox<TriedKeys>(
       [opening],
       async () => {
-        const { used, ...core } = await this.#keys.prove(opening, opening.settings);
+        const { facts, settings } = opening;
+        const { used, keys, keyring, auditDevices } = await this.#keys.prove(opening, settings);
         this.#warnOfDisabledSeal(opening, used);
-        return core;
+        const input = { ...this.#snapshotOf(opening), keys };
+        return { auditDevices, proven: { facts, input, keyring } };
       },
       (cause) =>
         this.#withSandbox(opening, cause, async (sandbox) => ({
           auditDevices: await sandbox.readAuditDevices(),
         })),
     );
+  }
+
+  /**
+   * Finds the keys of another snapshot without asking for any. Those of a static seal may be wrong.
+   * @returns undefined if it needs a kind of key that was not given
+   */
+  async keysAtHand(other: BackupToOpen): Promise<Keys | undefined> {
+    const settings = await this.#input.sealFor(other.facts, other.reader, { mayAsk: false });
+    if ((settings.seal ?? settings.unsealKeys) === undefined) return undefined;
+    return (await this.#keys.find(other, settings)).keys;
   }
 
   async #begin(backup: BackupToOpen): Promise<Opening> {
@@ -160,10 +179,12 @@ export class BackupOpener {
   }
 
   async #unlock(opening: Opening): Promise<Unlocked> {
-    const { facts, reader, settings } = opening;
-    const { key, finished: time } = facts;
+    return { opening, ...this.#snapshotOf(opening), ...(await this.#keys.find(opening, opening.settings)) };
+  }
+
+  #snapshotOf({ facts: { key, finished: time }, reader }: BackupToOpen): Omit<BackupInput, 'keys'> {
     const chunks = async () => borrow(await reader.read(key, this.#input.signal, { borrowed: true }));
-    return { opening, key, time, chunks, ...(await this.#keys.find(opening, settings)) };
+    return { key, time, chunks };
   }
 
   async #inSandbox<T>(opening: Opening, read: Read<T>, cause: UnknownLayout | undefined): Promise<T> {

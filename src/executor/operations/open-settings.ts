@@ -1,4 +1,5 @@
 /** What opening a backup takes from the settings. */
+import type { Asking } from '../../api/unseal-keys.ts';
 import type { BackupFacts } from '../../archive/facts.ts';
 import { asFailure } from '../../base/failure.ts';
 import { words } from '../../base/words.ts';
@@ -25,8 +26,8 @@ export type MachineSettings = Pick<
 /** The part of a sandbox's input that comes from the settings. */
 export type SandboxSettings = SealSettings & MachineSettings;
 
-/** Gives the settings for one backup. It may ask for unseal keys. */
-export type SettingsFor<T> = (manifest: BackupFacts, reader: SnapshotReader) => Promise<T>;
+/** Gives the settings for one backup. It asks for unseal keys at most once, and only if it may. */
+export type SettingsFor<T> = (manifest: BackupFacts, reader: SnapshotReader, options?: Asking) => Promise<T>;
 
 /**
  * Calls `open` with the seal of the settings or, if that does not open the backup, with the disabled one.

@@ -1,24 +1,52 @@
+import { backupAgainstLive, LIVE, LIVE_INPUT } from '../../../api/preview.ts';
 import { describeCompared } from '../../../recovery/describe-compared.ts';
 import { Failure } from '../../../base/failure.ts';
+import { note } from '../../../base/words.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 import { compareContents, contentsOf } from '../../inspect/compare.ts';
 import type { BackupToOpen } from '../../operations/open-backup.ts';
 import { LATEST } from '../../repository/select.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { factsOf, openSource, selectFrom, type BackupSource } from '../backup-source.ts';
-import { LOCATION_SETTINGS, OPEN_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { factsOf, isFile, openSource, selectFrom, type BackupSource } from '../backup-source.ts';
+import {
+  LOCATION_SETTINGS,
+  OPEN_SETTINGS,
+  SERVER_SETTINGS,
+  STORE_SETTINGS,
+  type Command,
+  type CommandInput,
+  type CommandResult,
+} from '../command.ts';
+import { compareWithLive, liveSourceOf } from '../compare-live.ts';
 
-/** `compare`: shows how the contents of two backups differ. */
+/** `compare`: shows how the contents of two backups differ, or those of a backup and the live data. */
 export const compareCommand: Command = {
   name: 'compare',
-  summary: 'show the differences between two backups',
+  summary: 'show the differences between two backups, or with the live data',
   details:
     'Opens both with --seal-file or unseal keys, and names the secrets engines, auth methods, ' +
-    'policies and secrets that were added (+), removed (-) or changed (~) from the older to the newer one. Values are never shown.',
-  argument: { name: 'backups...', description: `two IDs, names or snapshot files; one may be ${LATEST}` },
-  settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...OPEN_SETTINGS],
-  options: [WITHOUT_MANIFEST],
+    'policies and secrets that were added (+), removed (-) or changed (~) from the older to the newer one. Values are never shown. ' +
+    `With ${LIVE} in place of one backup, it shows what a restore of the other would change. That needs a login that may read a snapshot.`,
+  argument: {
+    name: 'backups...',
+    description: `two IDs, names or snapshot files; one may be ${LATEST}, and one ${LIVE}`,
+  },
+  settings: [
+    ...STORE_SETTINGS,
+    ...LOCATION_SETTINGS,
+    ...LATEST_SETTINGS,
+    ...OPEN_SETTINGS,
+    ...SERVER_SETTINGS,
+  ],
+  options: [
+    WITHOUT_MANIFEST,
+    {
+      flags: LIVE_INPUT.flag,
+      description: 'read the unseal keys and the live data from kubectl openbao',
+      isHidden: true,
+    },
+  ],
   examples: [
     {
       comment: 'Compare two snapshot files',
@@ -28,6 +56,10 @@ export const compareCommand: Command = {
       comment: 'What has changed since a backup?',
       command:
         'backup-executor compare kqzmtbxw latest --config bao.yaml --seal-file=/etc/openbao/openbao.hcl',
+    },
+    {
+      comment: 'What would a restore of it change?',
+      command: 'backup-executor compare kqzmtbxw live --config bao.yaml --seal-file=/etc/openbao/openbao.hcl',
     },
   ],
   run: async (input) => {
@@ -41,6 +73,8 @@ export const compareCommand: Command = {
         },
       );
     }
+    const backup = backupAgainstLive(keys, input.settings);
+    if (backup !== undefined) return await againstLive({ ...input, argument: backup });
     const opener = backupOpener(input);
     const [firstKey = '', secondKey = ''] = keys;
     await using firstSource = await openSource({ ...input, argument: firstKey });
@@ -57,6 +91,13 @@ export const compareCommand: Command = {
     return withNotesOf(opener, { data: { compared }, text: describeCompared(compared) });
   },
 };
+
+async function againstLive(input: CommandInput): Promise<CommandResult> {
+  if (isFile(LIVE)) input.log(note(`${LIVE} means the running servers: for the file, write ./${LIVE}`));
+  using live = await liveSourceOf(input);
+  await using source = await openSource(input);
+  return await compareWithLive(input, await backupIn(source, input.signal), live);
+}
 
 async function backupIn(source: BackupSource, signal: AbortSignal): Promise<BackupToOpen> {
   return { facts: await factsOf(source, await selectFrom(source, signal), signal), reader: source.reader };

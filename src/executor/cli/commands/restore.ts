@@ -29,6 +29,7 @@ import { nextSteps, refuseLatest, undoCommand } from '../restore-advice.ts';
 import { obtainConsent } from '../restore-consent.ts';
 import { tryKeys } from '../restore-keys.ts';
 import { dryRun, logLines, planText, warningsOf, type Prepared } from '../restore-plan.ts';
+import { PREVIEW_HINT } from '../restore-preview.ts';
 import { restoredResult } from '../restore-result.ts';
 import {
   planRestore,
@@ -62,7 +63,8 @@ export const restoreCommand: Command = {
     BEFORE,
     {
       flags: '--dry-run',
-      description: 'verify backup, server and login, show what would be lost, and change nothing',
+      description:
+        'verify backup, server and login, show the plan, and change nothing; with keys, also name the secrets that would change',
     },
     { flags: '--yes', description: 'do not ask on a terminal' },
     { flags: '--skip-backup', description: 'on a terminal, do not back up the current data first' },
@@ -79,10 +81,10 @@ export const restoreCommand: Command = {
   ],
   examples: [
     {
-      comment: 'Show what a restore of the latest backup would lose',
-      command: 'backup-executor restore --config bao.yaml --dry-run',
+      comment: 'Show what a restore of the latest backup would change',
+      command: 'backup-executor restore --config bao.yaml --dry-run --seal-file=/etc/openbao/openbao.hcl',
     },
-    { comment: 'Show the same for a snapshot file', command: 'backup-executor restore ./any.snap --dry-run' },
+    { comment: 'Check a snapshot file', command: 'backup-executor restore ./any.snap --dry-run' },
     {
       comment: 'Restore a backup from before a rekey, once its unseal keys are proven',
       command: 'backup-executor restore kqzmtbxw --config bao.yaml --force --unseal-keys-file=old-keys.txt',
@@ -119,11 +121,10 @@ export const restoreCommand: Command = {
         progress,
         signal,
       };
+      if (options.dryRun === true) return await dryRun(input, restore);
       const plan = await planRestore(restore);
-      const trial = await tryKeys(input, { facts, reader: repository }, restore.side.sealType === 'shamir');
-      const prepared = { restore, plan, trial };
-      if (options.dryRun === true) return await dryRun(input, prepared);
-      return await replace(input, prepared, { ...stated, destination });
+      const trial = await tryKeys(input, restore);
+      return await replace(input, { restore, plan, trial }, { ...stated, destination });
     };
     return await withBackup(input, use, {
       refusal: refuseLatest,
@@ -143,7 +144,7 @@ async function replace(
   const { restore, plan, trial } = prepared;
   const isShown = process.stdin.isTTY;
   if (isShown) await requirePermission(restore);
-  const summary = isShown ? [words`\n${planText(input, prepared)}`] : logLines(input, prepared);
+  const summary = isShown ? [words`\n${planText(input, prepared)}`, PREVIEW_HINT] : logLines(input, prepared);
   for (const line of [...summary, ...warningsOf(plan, restore)]) log(line);
   const preRestoreBackup = isShown ? await askAndBackUp(input, restore, destination) : undefined;
   const undo = preRestoreBackup && undoCommand(preRestoreBackup, input, plan, restore.cluster.addresses);

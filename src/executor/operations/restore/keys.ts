@@ -13,6 +13,8 @@ const TIMEOUT = 60_000;
 export interface LiveKeysInput extends LiveInput {
   /** Whether the restore's own login has to be the only one. The secret ID of an AppRole may be good for a single login. */
   readonly logsInOnce: boolean;
+  /** Those that a preview has already read. */
+  readonly liveKeys?: CoreEntries | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -22,6 +24,7 @@ export async function readLiveKeys(
   sides: Omit<KeySides, 'isForced'>,
 ): Promise<{ readonly entries?: CoreEntries } & Pick<KeyChanges, 'notCompared'>> {
   if (isOfOtherCluster(sides)) return {};
+  if (input.liveKeys !== undefined) return { entries: input.liveKeys };
   if (input.logsInOnce) return { notCompared: 'that takes a second login, which an AppRole may not allow' };
   const deadline = AbortSignal.timeout(TIMEOUT);
   try {

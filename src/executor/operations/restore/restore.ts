@@ -32,7 +32,7 @@ import { requireDescribed } from '../../../archive/manifest.ts';
 import { verifiedBytes } from '../../../archive/verify-stream.ts';
 import type { SelectedBackup } from '../../repository/select.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
-import { keyChangesOf, wasRekeyed } from '../../inspect/key-changes.ts';
+import { hasSealableNamespaces, keyChangesOf, wasRekeyed } from '../../inspect/key-changes.ts';
 import type { CoreEntries } from '../../inspect/snapshot-facts.ts';
 import { readLiveKeys, type LiveKeysInput } from './keys.ts';
 import { listSteps, type RestorePlan, type RestoreTarget } from './plan.ts';
@@ -80,8 +80,11 @@ export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
   const archive = await repository.verify(backup.key, { progress, signal });
   const readingTook = performance.now() - began;
   if (backup.manifest !== undefined) requireDescribed(backup.manifest, archive);
-  const hasSealableNamespaces = archive.engines?.some(({ sealable }) => sealable) === true;
-  const sides = { backup: { ...ofBackup, hasSealableNamespaces }, live, isForced: input.force };
+  const sides = {
+    backup: { ...ofBackup, hasSealableNamespaces: hasSealableNamespaces(archive) },
+    live,
+    isForced: input.force,
+  };
   const keys = { ...keyChangesOf(sides), notCompared };
   const lines = [...describeSteps(fit.steps, subject), ...stepsForKeys(keys, servers.product, side.sealType)];
   return {
@@ -94,6 +97,14 @@ export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
     archive,
     readingTook,
   };
+}
+
+/**
+ * The first check of {@link planRestore} by itself.
+ * @throws {Failure} `restore-refused`, or why there is no active server
+ */
+export async function requireTarget(input: RestoreInput): Promise<void> {
+  (await findTarget(input)).leader.close();
 }
 
 /**

@@ -1,0 +1,65 @@
+/** `compare BACKUP live`. */
+import process from 'node:process';
+import { LIVE } from '../../api/preview.ts';
+import { nameOf } from '../../archive/backup-names.ts';
+import { describePreview } from '../../recovery/describe-preview.ts';
+import { loginCredentials } from '../config/server-login.ts';
+import { clusterAccess } from '../config/server.ts';
+import { snapshotLimits } from '../config/snapshot-limits.ts';
+import { hasSealableNamespaces, keyChangesOf, liveSideOf } from '../inspect/key-changes.ts';
+import { readSideAndKeys } from '../inspect/snapshot-facts.ts';
+import { liveSnapshots } from '../operations/live-snapshot.ts';
+import type { BackupToOpen } from '../operations/open-backup.ts';
+import { beginLiveData } from '../operations/preview/live-data.ts';
+import { previewRestore, requireReadable } from '../operations/preview/preview.ts';
+import { backupOpener } from './backup-opener.ts';
+import type { CommandInput, CommandResult } from './command.ts';
+import { readPluginInput, type LiveSource } from './plugin-input.ts';
+
+/**
+ * Where the live data comes from: the plugin, or the servers of the settings.
+ * @throws {Failure} `config` at once if their address or the login is wrong
+ */
+export async function liveSourceOf({
+  settings,
+  options,
+  env,
+  log,
+  signal,
+}: CommandInput): Promise<LiveSource> {
+  if (options.liveFromStdin === true) return readPluginInput(process);
+  const cluster = clusterAccess(settings, { env, log, needsAddress: true });
+  const credentials = () => loginCredentials(settings, env);
+  credentials();
+  const snapshots = liveSnapshots({ cluster, credentials, limits: snapshotLimits(settings) });
+  return {
+    snapshot: () => snapshots.read(LIVE, signal, { borrowed: true }),
+    [Symbol.dispose]: () => undefined,
+  };
+}
+
+/** Shows what a restore of a backup would change, and the keys that it would put back. */
+export async function compareWithLive(
+  input: CommandInput,
+  backup: BackupToOpen,
+  { snapshot, unsealKeys }: LiveSource,
+): Promise<CommandResult> {
+  const name = nameOf(backup.facts.key);
+  const opener = backupOpener(input, { unsealKeys });
+  const proven = requireReadable(await opener.tryKeys(backup));
+  const { side, stored } = await readSideAndKeys(backup.facts, backup.reader, input.signal);
+  input.log(`comparing ${name} with the live data`);
+  await using live = await beginLiveData(await snapshot());
+  const { preview, archive } = await previewRestore(proven, live, opener);
+  const keys = keyChangesOf({
+    backup: {
+      ...side,
+      clusterId: preview.clusters?.backup,
+      entries: stored,
+      hasSealableNamespaces: hasSealableNamespaces(archive),
+    },
+    live: { ...liveSideOf(live.facts, live.stored), clusterId: preview.clusters?.live },
+    isForced: false,
+  });
+  return { data: { preview, keys }, text: describePreview(preview, name, keys) };
+}

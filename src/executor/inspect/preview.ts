@@ -1,0 +1,41 @@
+import type { Preview } from '../../api/preview.ts';
+import { compareContents, type Contents } from './compare.ts';
+
+const VERSIONS = 'versions of secrets';
+
+/**
+ * What replacing the live data with a backup would change.
+ * @param unfinished the UUIDs of the engines that were not compared completely
+ */
+export function previewOf(
+  backup: Contents,
+  live: Contents,
+  unfinished: ReadonlySet<string>,
+): Omit<Preview, 'backup'> {
+  // A secret whose value differs is listed once, and not again for its versions.
+  const isAlike = ([name]: readonly [string, unknown]): boolean =>
+    backup.secrets.get(name) === live.secrets.get(name);
+  const alike = (side: Contents): Contents => ({
+    ...side,
+    histories: new Map([...side.histories].filter(isAlike)),
+  });
+  const [before, after] = [alike(live), alike(backup)];
+  const { parts, moreParts, clusters, skipped = [], unreadable = [] } = compareContents(before, after);
+  const effects = Object.entries({ ...parts, ...moreParts }).map(
+    ([part, { removed, changed, added }]) =>
+      [part, { disappears: removed, changes: changed, comesBack: added }] as const,
+  );
+  // A comparison lists only the versions that are lost.
+  const versions = {
+    disappears: moreParts?.[VERSIONS]?.removed ?? [],
+    changes: [],
+    comesBack: compareContents(after, before).moreParts?.[VERSIONS]?.removed ?? [],
+  };
+  return {
+    ...(clusters && { clusters: { backup: clusters.to, live: clusters.from } }),
+    parts: { ...Object.fromEntries(effects), [VERSIONS]: versions },
+    skipped,
+    unreadable,
+    unfinished: [...backup.engineIds].filter(([, uuid]) => unfinished.has(uuid)).map(([path]) => path),
+  };
+}
