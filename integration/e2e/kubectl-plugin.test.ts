@@ -191,6 +191,22 @@ test('shows the differences between two backups', async () => {
   expect(stdout).toMatch(/ versioned\/ \(UUID [0-9a-f]{8}\)/);
 });
 
+test(
+  'shows what a restore would change in the live data, and leaves neither a value nor the token',
+  async () => {
+    await bao().write('versioned/data/app/later', { data: { password: 'planted-after-the-backup' } });
+    const token = await bao().adminToken();
+    const { code, stdout, stderr } = await pluginAs(token, 'compare', 'latest', 'live');
+    expect({ code, stderr, stdout }).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^ {2}disappears {2}versioned\/app\/later$[^]*^No key changes/m),
+    });
+    const traces = stdout + stderr + (await space().kubectl('get', 'events,jobs,pods', '--output=json'));
+    for (const secret of [token, 'planted-after-the-backup']) expect(traces).not.toContain(secret);
+  },
+  TIMEOUT,
+);
+
 test('lists all backups with their IDs, which restore takes too, and leaves no Job', async () => {
   const { status } = await bao().until('has a backup', ({ backup }) => backup?.lastSuccess !== undefined);
   const key = status?.backup?.lastSuccess?.key ?? '';
@@ -202,6 +218,7 @@ test('lists all backups with their IDs, which restore takes too, and leaves no J
   const asked = await plugin('restore', `--backup=${shortId(key)}`);
   expect(asked).toMatchObject({ code: 2, stderr: expect.stringContaining('no terminal to ask on') });
   expect(asked.stderr).toContain(key);
+  expect(asked.stderr).toContain(`kubectl openbao compare ${shortId(key)} live bao --namespace=`);
   const jobs = await space().client.list(Job, { namespace: space().name });
   expect(jobs.filter(({ metadata }) => metadata.name.startsWith('bao-list-'))).toEqual([]);
 });

@@ -168,9 +168,10 @@ function commandsWith(flags: readonly string[]) {
     compare: ({
       cluster,
       backups,
+      asOf,
       copy,
-    }: OfCluster & { backups: readonly string[] } & Pick<BackupChoice, 'copy'>) =>
-      kubectl`openbao compare ${backups} ${cluster} ${{ copy }}`,
+    }: OfCluster & { backups: readonly string[] } & Pick<BackupChoice, 'copy' | 'asOf'>) =>
+      kubectl`openbao compare ${backups} ${cluster} ${{ 'as-of': asOf, copy }}`,
     acceptBackup: ({ cluster, backup }: OfCluster & { backup: string }) =>
       kubectl`annotate --overwrite openbaocluster ${cluster} ${`${ACCEPTED}=${backup}`}`,
     /** With `source`, which replaces `spec.initFrom.source`, for a backup in another store. */

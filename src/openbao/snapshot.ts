@@ -39,6 +39,8 @@ export interface StandbyOptions {
 export interface ReadOptions extends SnapshotLimits {
   /** Absent when the active server gives it. */
   readonly standby?: StandbyOptions;
+  /** Another route to the same server, on which the watchdog's requests do not wait behind the snapshot. */
+  readonly watchAt?: OpenBaoNode;
   /** When the consumer last passed bytes on, by `performance.now()`. While it does, its pauses are no stall. */
   readonly lastDelivery?: (() => number) | undefined;
 }
@@ -52,10 +54,10 @@ export interface ReadOptions extends SnapshotLimits {
 export async function readSnapshot(
   server: OpenBaoNode,
   token: string,
-  { standby, lastDelivery, ...limits }: ReadOptions,
+  { standby, lastDelivery, watchAt = server, ...limits }: ReadOptions,
   signal: AbortSignal,
 ): Promise<SnapshotStream> {
-  const watchdog = new SnapshotWatchdog(server.address, watchedFor(server, standby), limits, lastDelivery);
+  const watchdog = new SnapshotWatchdog(server.address, watchedFor(watchAt, standby), limits, lastDelivery);
   const stop = AbortSignal.any([signal, watchdog.broken]);
   let connection: SnapshotConnection | undefined;
   try {

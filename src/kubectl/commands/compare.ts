@@ -1,17 +1,20 @@
 import type { Command } from 'commander';
 import type { Candidate } from '../../api/candidates.ts';
-import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { readCompared, type Compared } from '../../api/difference.ts';
+import { readCompared } from '../../api/difference.ts';
+import { backupAgainstLive, LIVE } from '../../api/preview.ts';
 import { unsealKeySource } from '../../api/unseal-keys.ts';
+import { nameOf } from '../../archive/backup-names.ts';
 import { Failure } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
-import type { Stored } from '../../kube/object.ts';
 import { describeCompared } from '../../recovery/describe-compared.ts';
+import { describePreview } from '../../recovery/describe-preview.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
-import type { Access } from '../connection/access.ts';
+import type { LiveServer } from '../../recovery/live/server.ts';
+import { SNAPSHOT, SNAPSHOT_HINT } from '../../recovery/live/unread.ts';
 import { execInSandboxPod, type ExecOptions } from '../jobs/exec-executor.ts';
 import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
 import { withLiveServer } from '../live/session.ts';
+import { liveSnapshot } from '../live/snapshot.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
 import {
   asOfFlags,
@@ -26,21 +29,19 @@ import { repeatCommand } from './repeat.ts';
 
 type CompareFlags = AsOfFlag & CopyFlag & OpenFlags;
 
-/** A token that may read snapshots can read all data, and so may see all names. */
-const SNAPSHOT = 'sys/storage/raft/snapshot';
-
 const HELP: HelpText = {
-  details: `Lists the secrets engines, auth methods, policies and secrets that were added (+), removed (-) or changed (~). Values are never shown. Your token needs read on ${SNAPSHOT}.`,
+  details: `Lists the secrets engines, auth methods, policies and secrets that were added (+), removed (-) or changed (~). With ${LIVE} in place of one backup, it shows what a restore of the other would change in the running OpenBao. Values are never shown. Your token needs read on ${SNAPSHOT}.`,
   examples: [
     { comment: 'What has changed since a backup?', command: 'kubectl openbao compare kqzmtbxw latest' },
+    { comment: 'What would a restore of it change?', command: 'kubectl openbao compare kqzmtbxw live' },
   ],
 };
 
 /** `kubectl openbao compare`. */
 export function compareCommand(context: Context): Command {
-  return newCommand('compare', 'show the differences between two backups', HELP)
+  return newCommand('compare', 'show the differences between two backups, or with the live data', HELP)
     .argument('<BACKUP>', 'ID or name of a backup, or latest')
-    .argument('<OTHER>', 'ID or name of the other backup')
+    .argument('<OTHER>', `ID or name of the other backup, or ${LIVE}`)
     .addArgument(clusterArgument())
     .addOption(asOfOption())
     .addOption(copyOption())
@@ -48,46 +49,47 @@ export function compareCommand(context: Context): Command {
     .addOption(sandboxOption())
     .action(async function (one: string, other: string, name: string | undefined, options: CompareFlags) {
       const flags = asOfFlags(options);
+      const isLive = backupAgainstLive([one, other], options) !== undefined;
       const unsealKeys = unsealKeySource(options.unsealKeysFile, context.process, context);
       const access = await context.connect('change');
       const cluster = await findAppliedCluster(access, name, context);
-      const args = [...flags, '--', ...[one, other].map((backup) => keyWith(cluster, options, backup))];
+      const operands = [one, other].map((backup) =>
+        backup === LIVE ? LIVE : keyWith(cluster, options, backup),
+      );
       const commandFor = ({ key, id = key }: Candidate): string => {
         const backups = [one, other].map((backup) => (backup === 'latest' ? id : backup));
         return repeatCommand(this, access, [...backups, cluster.metadata.name]);
       };
-      const compared = await compare(access, cluster, args, {
-        ...context,
-        copy: options.copy,
-        sandbox: options.sandbox,
-        unsealKeys,
-        commandFor,
+      const { process, log, signal } = context;
+      const { copy, sandbox } = options;
+      const compare = (snapshot?: ExecOptions['liveSnapshot']) =>
+        execInSandboxPod(access, cluster, ['compare', ...flags, '--', ...operands], {
+          ...{ log, signal, copy, sandbox, unsealKeys, commandFor },
+          liveSnapshot: snapshot,
+        });
+      await withLiveServer(access, cluster, { env: process.env, log, signal }, async (live) => {
+        await requireAllNames(live);
+        if (isLive) {
+          const { preview = unreadableResult(), keys } = await compare((done) => liveSnapshot(live, done));
+          context.output({ preview, keys }, () => describePreview(preview, nameOf(preview.backup), keys));
+        } else {
+          const compared = readCompared((await compare()).compared) ?? unreadableResult();
+          context.output(compared, () => describeCompared(compared));
+        }
       });
-      context.output(compared, () => describeCompared(compared));
     });
 }
 
-/**
- * Compares two backups by their contents.
- * @throws {Failure} `server-forbidden` for users who may not see all names
- */
-async function compare(
-  access: Access,
-  cluster: Stored<OpenBaoCluster>,
-  args: readonly string[],
-  options: Context & ExecOptions,
-): Promise<Compared> {
-  const { process, log, signal } = options;
-  await withLiveServer(access, cluster, { env: process.env, log, signal }, async (live) => {
-    const permissions = await readPermissions(live);
-    if (await permissions.allow('read', SNAPSHOT)) return;
-    throw new Failure('server-forbidden', 'your token may not see the names of all secrets', {
-      hint: `Its policy needs: path "${SNAPSHOT}" { capabilities = ["read"] }`,
-    });
+/** @throws {Failure} `server-forbidden` for users who may not see all names */
+async function requireAllNames(live: LiveServer): Promise<void> {
+  const permissions = await readPermissions(live);
+  if (await permissions.allow('read', SNAPSHOT)) return;
+  throw new Failure('server-forbidden', 'your token may not see the names of all secrets', {
+    hint: SNAPSHOT_HINT,
   });
-  const { compared } = await execInSandboxPod(access, cluster, ['compare', ...args], options);
-  const found = readCompared(compared);
-  if (found !== undefined) return found;
+}
+
+function unreadableResult(): never {
   throw new Failure('config', 'the backup executor sent no result that this plugin can read', {
     hint: 'It has another version than this plugin: upgrade the older one.',
   });

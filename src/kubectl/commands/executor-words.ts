@@ -25,7 +25,7 @@ const IN_SPEC =
 const FLAGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   restore: {
     '--dry-run':
-      'Leave out --yes: restore shows what it would replace, and changes nothing until you confirm.',
+      'Leave out --yes: restore shows what it would replace, and changes nothing until you confirm. kubectl openbao compare BACKUP live names the secrets that would change.',
     '--force': 'Apply an OpenBaoRestore with spec.force: true.',
     '--skip-backup': 'Apply an OpenBaoRestore with spec.preRestoreSnapshot: false.',
     '--test':

@@ -7,7 +7,7 @@ import { AS_LATEST, OpenBaoRestores } from '../../model/restores.ts';
 import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
 import { requireNotDiscarded } from '../state/choose-backup.ts';
 import { choose, FLAGS_ONLY } from '../testing/choices.ts';
-import { describeRestore } from '../render/restore.ts';
+import { describePreviewCommand, describeRestore } from '../render/restore.ts';
 import { readOperands, requireLogin, untilRestored, restoreCommand } from './restore.ts';
 
 const made = (day: number): BackupMade => ({
@@ -263,6 +263,26 @@ test.each([
   const cluster = { metadata: { name: 'bao', namespace: 'prod', uid: '1' }, status: { conditions } };
   const text = describeRestore(cluster as never, choose({}, { backup: 'x' }), new Date());
   expect(/^Warning .*waits for spec.initFrom[^]*init-from-1=KEY/m.test(text)).toBe(isWarned);
+});
+
+const OWN = 'prod/bao/20261218T030000.000Z-manual-1b7b7721.snap';
+const OF_OTHER = OWN.replace('bao/', 'other/');
+
+test.each([
+  [{ key: OWN }, `${shortId(OWN)} live bao`],
+  [{ key: OF_OTHER }, `${OF_OTHER} live bao`],
+  [{ copy: 'offsite', asOf: '2026-12-19' }, 'latest live bao --as-of=2026-12-19 --copy=offsite'],
+  [{ before: '2026-12-01' }, 'ID live bao'],
+])('the question names the command that previews %j', (source, words) => {
+  const cluster = {
+    metadata: { name: 'bao', namespace: 'prod' },
+    spec: { backup: { target: { bucket: 'backups' } } },
+    status: { backup: { lastSuccess: { key: OWN } } },
+  };
+  const lines = (shown: object) =>
+    describePreviewCommand(shown as never, { source, known: undefined }, ['--context=east']);
+  expect(lines(cluster).at(-1)).toBe(`  kubectl openbao compare ${words} --context=east`);
+  expect(lines({ ...cluster, spec: {} })).toEqual([]);
 });
 
 test('Ctrl-C says that the restore continues, and how to cancel it', async () => {

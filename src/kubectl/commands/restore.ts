@@ -17,7 +17,7 @@ import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
 import { warnIfInterrupted, type Progress } from '../jobs/wait-for-job.ts';
 import { keyOf, withAllCandidates } from '../jobs/list.ts';
 import { copyOption } from '../jobs/use-copy.ts';
-import { describeRestore } from '../render/restore.ts';
+import { describePreviewCommand, describeRestore } from '../render/restore.ts';
 import { refusal } from '../state/candidates.ts';
 import {
   chooseBackup,
@@ -98,7 +98,10 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
       if (isOwnLatest)
         requireNotDiscarded(cluster, selected, await listIfAllowed(access, OpenBaoRestores, []), view);
       log(describeRestore(cluster, selected, new Date()));
-      if (options.yes !== true) await confirm(restoreQuestion(cluster), process, signal);
+      if (options.yes !== true) {
+        for (const line of describePreviewCommand(cluster, selected, access.typed)) log(line);
+        await confirm(restoreQuestion(cluster), process, signal);
+      }
       const created = await createRestore(access, cluster, selected, { ...options, signal });
       log(`\nOpenBaoRestore ${created.metadata.name}: created`);
       const restore =

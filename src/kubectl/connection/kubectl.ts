@@ -4,6 +4,7 @@ import process from 'node:process';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { asFailure, Failure } from '../../base/failure.ts';
+import { sendOnCue, type CuedInput } from './cued-input.ts';
 
 /** Milliseconds after which a kubectl that has written to stderr and still runs is taken to wait for the user. */
 const PROMPT_DELAY = 2_000;
@@ -30,24 +31,27 @@ export async function readKubectl(args: readonly string[], signal: AbortSignal):
 export async function runKubectl(
   args: readonly string[],
   signal: AbortSignal,
-  input?: string,
+  input?: string | CuedInput,
 ): Promise<{ readonly code: number; readonly output: string; readonly errors: string }> {
   const child =
     input === undefined
       ? spawn('kubectl', args, { stdio: ['inherit', 'pipe', 'pipe'], signal })
       : spawn('kubectl', args, { signal });
   // A kubectl that ends before it has read says why.
-  child.stdin?.on('error', () => undefined).end(input);
+  const stdin = child.stdin?.on('error', () => undefined);
+  if (typeof input === 'string') stdin?.end(input);
+  const { stdout } = child;
   const hidePrompts = showPrompts(child.stderr);
   const errors: string[] = [];
   child.stderr.on('data', (chunk: string) => errors.push(chunk));
   try {
-    const [output, code] = await Promise.all([text(child.stdout), exitCodeOf(child, signal)]);
+    const printed = stdin && typeof input === 'object' ? sendOnCue({ stdin, stdout }, input) : text(stdout);
+    const [output, code] = await Promise.all([printed, exitCodeOf(child, signal)]);
     return { code, output, errors: errors.join('') };
   } finally {
     hidePrompts();
     // A credential plugin may outlive kubectl and hold the pipes.
-    child.stdout.destroy();
+    stdout.destroy();
     child.stderr.destroy();
   }
 }

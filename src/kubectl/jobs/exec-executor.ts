@@ -1,5 +1,6 @@
 import type { ChoiceView } from '../../api/candidates.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { LIVE_INPUT } from '../../api/preview.ts';
 import { readReport, type ReportedResult } from '../../api/report.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import type { UnsealKeySource } from '../../api/unseal-keys.ts';
@@ -9,6 +10,7 @@ import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { EXECUTOR, executorIn } from '../../health/job-failure.ts';
 import type { Access } from '../connection/access.ts';
+import type { CuedInput } from '../connection/cued-input.ts';
 import { runKubectl } from '../connection/kubectl.ts';
 import { choiceHint } from '../state/candidates.ts';
 import { findRehearsalCronJob } from '../state/cron-jobs.ts';
@@ -37,6 +39,8 @@ export interface ExecOptions extends Progress, CopyFlag {
   readonly sandbox?: boolean | undefined;
   /** The user's command with a candidate in place of `latest`. */
   readonly commandFor: ChoiceView['commandFor'];
+  /** Takes a snapshot of the live data, for a command that asks for one. */
+  readonly liveSnapshot?: CuedInput['rest'] | undefined;
 }
 
 /**
@@ -51,8 +55,8 @@ export async function execInSandboxPod(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   [command, ...args]: readonly [string, ...string[]],
-  { log, signal, copy, unsealKeys, sandbox, commandFor }: ExecOptions,
-): Promise<Readonly<Record<string, unknown>>> {
+  { log, signal, copy, unsealKeys, sandbox, commandFor, liveSnapshot }: ExecOptions,
+): Promise<ReportedResult> {
   const cronJob = await findRehearsalCronJob(access, cluster);
   // The name of a Job has at most 63 characters.
   const name = `${cluster.metadata.name.slice(0, 44)}-recover-${stampOf(new Date())}`;
@@ -64,8 +68,9 @@ export async function execInSandboxPod(
   return withJob(access, wanted, signal, async (job) => {
     const pod = await untilRuns(access, job, wait);
     log('opening the backup');
-    const exec = async (input?: string) => {
-      const [stdin, file] = input === undefined ? [[], []] : [['--stdin'], ['--unseal-keys-file=-']];
+    const exec = async (keys?: readonly string[]) => {
+      const { flag, input } = executorInput(keys, liveSnapshot) ?? {};
+      const [stdin, file] = flag === undefined ? [[], []] : [['--stdin'], [flag]];
       const target = ['exec', pod, ...stdin, `--container=${EXECUTOR}`, ...access.flags, '--', ...PROGRAM];
       // Keep the report out of the pod's termination message.
       const flags = ['--output=json', '--report-file=/dev/null', ...file];
@@ -77,12 +82,22 @@ export async function execInSandboxPod(
     const first = await exec();
     const needed = first.report?.unsealKeysNeeded;
     const given = needed === undefined ? undefined : await unsealKeys(needed);
-    const { code, report, errors } = given === undefined ? first : await exec(given.keys.join('\n'));
+    const { code, report, errors } = given === undefined ? first : await exec(given.keys);
     if (code === 0 && report !== undefined) return report;
     const image = executorIn(manifest)?.image;
     const view = { now: new Date(), commandFor };
     throw (report && reportedFailure(report, view)) ?? failureWithoutReport(code, errors, image);
   });
+}
+
+/** The standard input of the executor, and the flag that makes it read that; undefined if it needs none. */
+export function executorInput(
+  keys: readonly string[] | undefined,
+  liveSnapshot: ExecOptions['liveSnapshot'],
+): { readonly flag: string; readonly input: string | CuedInput } | undefined {
+  if (liveSnapshot === undefined) return keys && { flag: '--unseal-keys-file=-', input: keys.join('\n') };
+  const { flag, cue } = LIVE_INPUT;
+  return { flag, input: { first: `${keys?.join(' ') ?? ''}\n`, cue, rest: liveSnapshot } };
 }
 
 /** By its variable: older executors always use a sandbox, and ignore that, but would refuse the flag. */

@@ -22,6 +22,13 @@ const REVOKE_TIMEOUT = 3_000;
 /** Logs in, and returns a token that is revoked when the session ends. */
 export type Login = (endpoint: Endpoint) => Promise<string>;
 
+/** The live OpenBao, as the plugin has connected to it. */
+export interface LiveSession extends LiveServer {
+  readonly node: OpenBaoNode;
+  /** The same server over a port-forward of its own, if `node` uses one. A large response delays all others of its port-forward. */
+  readonly connectAgain: () => Promise<OpenBaoNode>;
+}
+
 /** What a session gets from its command. */
 export interface LiveInput {
   readonly env: NodeJS.ProcessEnv;
@@ -39,7 +46,7 @@ export async function withLiveServer<T>(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   input: LiveInput,
-  work: (live: LiveServer) => Promise<T>,
+  work: (live: LiveSession) => Promise<T>,
 ): Promise<T> {
   const { env, log, signal } = input;
   const warn = (line: Words): void => log(warning(line));
@@ -53,14 +60,14 @@ export async function withLiveServer<T>(
       node.close(),
     );
   };
+  const forward = async (): Promise<OpenBaoNode> => connect(await forwardTo(access, cluster, signal));
   if (given !== undefined || token !== '') {
-    const node = connect(
-      given === undefined ? await forwardTo(access, cluster, signal) : endpointAt(given, env, warn),
-    );
+    const node = given === undefined ? await forward() : connect(endpointAt(given, env, warn));
+    const connectAgain = given === undefined ? forward : () => Promise.resolve(node);
     if (given === undefined)
       await requireAccepted(node, { token, source, hint: loginHint(access, cluster) }, signal);
     if (token !== '' || (await addsToken(node, signal)))
-      return await work({ node, token, namespace, signal });
+      return await work({ node, connectAgain, token, namespace, signal });
   }
   const logIn = await requireLogin(cluster, input, loginHint(access, cluster));
   // The password goes only to the cluster that it belongs to.
@@ -68,7 +75,7 @@ export async function withLiveServer<T>(
   const endpoint = await forwardTo(access, cluster, signal);
   const node = connect(endpoint);
   const own = resources.adopt(await logIn(endpoint), (made) => revoke(node, made));
-  return await work({ node, token: own, namespace, signal });
+  return await work({ node, connectAgain: forward, token: own, namespace, signal });
 }
 
 /** How a user gets a token. Without the tunnel of `login`, `bao login` does not reach a managed cluster. */

@@ -1,5 +1,8 @@
 import { choiceAnnotation } from '../../api/cluster/init-from.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { LIVE } from '../../api/preview.ts';
+import { action, commandOf } from '../../advice/actions.ts';
+import { nameOf } from '../../archive/backup-names.ts';
 import { formatBytes } from '../../base/units.ts';
 import type { Stored } from '../../kube/object.ts';
 import { pendingInit } from '../../advice/on-init.ts';
@@ -47,6 +50,42 @@ export function describeRestore(
       'Undo',
     ),
   ].join('\n');
+}
+
+/**
+ * Names the command that previews a restore; nothing for a cluster without a bucket.
+ * @param flags the user's flags for kubectl
+ */
+export function describePreviewCommand(
+  cluster: Stored<OpenBaoCluster>,
+  selected: SelectedBackup,
+  flags: readonly string[],
+): string[] {
+  if (shownSpecOf(cluster).backup === undefined) return [];
+  const { asOf, copy } = selected.source;
+  const backup = operandFor(cluster, selected);
+  const compare = action('compare', {
+    cluster: cluster.metadata.name,
+    backups: [backup ?? 'ID', LIVE],
+    asOf,
+    copy,
+  });
+  const which = backup === undefined ? ', with the ID of that backup from list' : '';
+  return [
+    '',
+    `To see which secrets, policies and keys would change${which}:`,
+    `  ${commandOf(compare, flags)}`,
+  ];
+}
+
+/** Undefined if only the executor can find the backup: `compare` takes no time. */
+function operandFor(
+  { status }: Stored<OpenBaoCluster>,
+  { source, known }: SelectedBackup,
+): string | undefined {
+  const key = source.key ?? known?.key;
+  if (key !== undefined) return nameOf(key, status?.backup?.lastSuccess?.key ?? '');
+  return source.before === undefined ? 'latest' : undefined;
 }
 
 /** Snapshots of other tools have no ID. */
