@@ -140,6 +140,10 @@ ROTATE-5: The key changes only after the new one is in a file and a person has c
 OPEN-1: With a static or Shamir seal, recover and compare need no server program, and print what they print with --sandbox.
 OPEN-2: A backup whose layout the reader does not know is read in a sandbox, with a note.
 OPEN-3: With another seal, recover and compare ask that seal once for each root key in a run.
+PREVIEW-1: A restore changes exactly the engines, auth methods, policies and KV secrets that its preview has named.
+PREVIEW-2: restore --dry-run and compare BACKUP live show the same preview, from one snapshot that is not stored, and never a value.
+PREVIEW-3: A preview that fails says why, and stops neither a dry run nor a restore.
+PREVIEW-4: After a rekey, the unseal keys of the backup are enough for a preview, unless the encryption key was rotated too.
 RECOVER-1: recover --recursive deletes nothing, and overwrites what has changed since the backup only with --overwrite, and never what changes after the plan.
 RECOVER-2: A KV engine is enabled again as it was, and never over another engine.
 RECOVER-3: recover --recursive writes only what the token may read and write, and shows names only where it may list them.
