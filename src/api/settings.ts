@@ -173,7 +173,7 @@ export const SETTINGS = {
     value: 'FILE',
     env: 'REHEARSAL_UNSEAL_KEYS_FILE',
     description:
-      'unseal keys of a backup with a Shamir seal: one to a line, or the output of bao operator init as text or JSON; - is standard input',
+      'unseal keys of a Shamir seal, or recovery keys for generate-root: one to a line, or the output of bao operator init as text or JSON; - is standard input',
     default: 'asked for on a terminal',
     parse: text,
   },

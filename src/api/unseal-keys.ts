@@ -34,6 +34,24 @@ export interface Asking {
   readonly mayAsk: boolean;
 }
 
+/** What keys are needed for, in the words of prompts and failures. */
+export interface KeyUse {
+  readonly kind: 'unseal' | 'recovery';
+  /** What needs them, such as `the backup`. */
+  readonly subject: string;
+  /** The line above the prompts. */
+  readonly request: string;
+  /** Which keys to give, if those given are of another seal. */
+  readonly hint: string;
+}
+
+const TO_OPEN_A_BACKUP: KeyUse = {
+  kind: 'unseal',
+  subject: 'the backup',
+  request: 'The backup has a Shamir seal. Enter its unseal keys, or nothing to go on without them.',
+  hint: OTHER_KEYS_HINT,
+};
+
 /** Gives the keys for a backup; undefined if the user has none. */
 export type UnsealKeySource = (threshold: number, asking?: Asking) => Promise<UnsealKeys | undefined>;
 
@@ -61,6 +79,7 @@ export function unsealKeySource(
   file: string | undefined,
   terminal: Terminal | undefined,
   { log, signal }: { readonly log: (line: Words) => void; readonly signal: AbortSignal },
+  use = TO_OPEN_A_BACKUP,
 ): UnsealKeySource {
   let found = file === undefined ? undefined : readKeyFile(file);
   const logged = new Set<string>();
@@ -72,13 +91,13 @@ export function unsealKeySource(
   return async (threshold, { mayAsk } = { mayAsk: true }) => {
     if (found === undefined && canAsk && mayAsk) {
       // A log line also ends a line of progress.
-      log('The backup has a Shamir seal. Enter its unseal keys, or nothing to go on without them.');
-      found = await askForKeys(threshold, terminal, signal);
+      log(use.request);
+      found = await askForKeys(threshold, use, terminal, signal);
     }
     if (found === undefined || found.length === 0) return undefined;
     // Not part of the failure: the plugin passes these keys on in lines of its own, and shows the executor's failure.
     if (file !== undefined) ofOtherThreshold(found, threshold).forEach(logOnce);
-    const given = requireEnough(found, threshold);
+    const given = requireEnough(found, threshold, use);
     unusable(found).forEach(logOnce);
     return given;
   };
@@ -119,28 +138,37 @@ function readKeyFile(file: string): FoundKey[] {
   );
 }
 
-async function askForKeys(threshold: number, terminal: Terminal, signal: AbortSignal): Promise<FoundKey[]> {
+async function askForKeys(
+  threshold: number,
+  { kind }: KeyUse,
+  terminal: Terminal,
+  signal: AbortSignal,
+): Promise<FoundKey[]> {
   const prompts = Array.from(
     { length: threshold },
-    (_, at) => `Unseal key ${at + 1} of ${threshold} (hidden)`,
+    (_, at) => `${kind === 'unseal' ? 'Unseal' : 'Recovery'} key ${at + 1} of ${threshold} (hidden)`,
   );
   const typed = await askHidden(prompts, terminal, signal);
   return typed.map((text, at) => {
-    const [reading, place] = [readKey(text.trim()), `unseal key ${at + 1}`];
+    const [reading, place] = [readKey(text.trim()), `${kind} key ${at + 1}`];
     if ('key' in reading) return { ...reading, place, isInComment: false };
     throw new Failure('config', `${place} ${reading.problem}`, { hint: reading.hint });
   });
 }
 
-function requireEnough(found: readonly FoundKey[], threshold: number): UnsealKeys {
+function requireEnough(
+  found: readonly FoundKey[],
+  threshold: number,
+  { kind, subject, hint }: KeyUse,
+): UnsealKeys {
   const usable = usableKeys(found);
   const given = { keys: [...new Set(usable)], threshold };
   const count = fittingKeys(given).length;
   if (count >= threshold) return given;
-  const needs = `the backup needs ${threshold} unseal ${threshold === 1 ? 'key' : 'keys'}`;
+  const needs = `${subject} needs ${threshold} ${kind} ${threshold === 1 ? 'key' : 'keys'}`;
   if (count < given.keys.length) {
     const message = `${needs}, but got ${count}, and keys of a seal with another threshold`;
-    throw withUnused(message, unusable(found), OTHER_KEYS_HINT);
+    throw withUnused(message, unusable(found), hint);
   }
   const repeated = count < usable.length ? ': a key was given twice' : '';
   const message = `${needs}, but got only ${count}${repeated}`;

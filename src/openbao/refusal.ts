@@ -83,6 +83,8 @@ const REASONS = [
   ['engine-upgrading', /upgrad/i],
   ['no-such-role', /invalid role name/i],
   ['wrong-password', /invalid username or password/],
+  // Shares of different keys can have the same index, and then cannot even be combined.
+  ['root-generation-aborted', /root generation aborted|failed to compute root key/],
   // Autopilot has noted the change, and has not made it yet.
   ['voter-change-requested', /server is (not|already) a non-voter/],
   ['leadership-lost', /leadership lost|not the leader/],

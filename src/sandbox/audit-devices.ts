@@ -3,8 +3,9 @@ import { summarizeAuditDevice, type AuditDevice } from '../api/audit-device.ts';
 import { parseJson } from '../base/json.ts';
 import { listsAuditDevices } from '../archive/audit-tables.ts';
 import { entryAt } from '../archive/state.ts';
+import { makeRecoveryToken } from '../openbao/root-token.ts';
 import { tableEntrySchema } from '../reader/tables.ts';
-import { makeRecoveryToken, sendSnapshot } from './requests.ts';
+import { sendSnapshot } from './requests.ts';
 import { snapshotOf } from './rewrite-backup.ts';
 import { poll, startServer, type Server, type ServerInput } from './server.ts';
 

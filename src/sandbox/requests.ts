@@ -58,42 +58,6 @@ export async function initializeWithSeal(
   return { token, key, clusterId, recovery };
 }
 
-const attemptSchema = z.object({ nonce: z.string(), otp: z.string() });
-const tokenSchema = z.object({ encoded_token: z.string() });
-
-/** A root token, made with as many recovery or unseal keys as a server needs. */
-export function makeRootToken(
-  node: OpenBaoNode,
-  keys: readonly string[],
-  signal: AbortSignal,
-): Promise<string> {
-  return makeToken(node, 'sys/generate-root', keys, signal);
-}
-
-/** The token of a server in recovery mode, made with the same keys. */
-export function makeRecoveryToken(
-  node: OpenBaoNode,
-  keys: readonly string[],
-  signal: AbortSignal,
-): Promise<string> {
-  return makeToken(node, 'sys/generate-recovery-token', keys, signal);
-}
-
-async function makeToken(
-  node: OpenBaoNode,
-  path: string,
-  keys: readonly string[],
-  signal: AbortSignal,
-): Promise<string> {
-  const attempt = await node.request('PUT', `${path}/attempt`, { body: {}, signal });
-  const { nonce, otp } = attemptSchema.parse(attempt);
-  let done: unknown;
-  for (const key of keys)
-    done = await node.request('PUT', `${path}/update`, { body: { key, nonce }, signal });
-  const token = Buffer.from(tokenSchema.parse(done).encoded_token, 'base64');
-  return Buffer.from(token.map((byte, at) => byte ^ otp.charCodeAt(at))).toString();
-}
-
 /** Relaxed limits: a slow sandbox blocks no leader change. */
 const SNAPSHOT_LIMITS = { ...DEFAULT_SNAPSHOT_LIMITS, healthSilence: 60_000, floorRate: 0 };
 

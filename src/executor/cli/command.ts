@@ -74,13 +74,18 @@ export interface Command {
   readonly run: (input: CommandInput) => Promise<CommandResult>;
 }
 
-/** Settings that name the OpenBao servers and the login. */
-export const SERVER_SETTINGS = [
+/** Settings that name the OpenBao servers, and how they are reached. */
+export const CONNECTION_SETTINGS = [
   'address',
   'caFile',
   'tlsServerName',
   'clientCert',
   'clientKey',
+] as const satisfies SettingName[];
+
+/** Settings that name the OpenBao servers and the login. */
+export const SERVER_SETTINGS = [
+  ...CONNECTION_SETTINGS,
   'jwtRole',
   'jwtMount',
   'jwtFile',

@@ -14,6 +14,7 @@ export const COMMANDS: ReadonlyMap<string, () => Promise<Command>> = new Map([
   ['recover', async () => readsAsOf((await import('./commands/recover.ts')).recoverCommand)],
   ['compare', async () => readsAsOf((await import('./commands/compare.ts')).compareCommand)],
   ['restore', async () => readsAsOf((await import('./commands/restore.ts')).restoreCommand)],
+  ['generate-root', async () => (await import('./commands/generate-root.ts')).generateRootCommand],
   ['copy', async () => readsAsOf((await import('./commands/copy.ts')).copyCommand)],
   ['prune', async () => (await import('./commands/prune.ts')).pruneCommand],
   ['check', async () => (await import('./commands/check.ts')).checkCommand],

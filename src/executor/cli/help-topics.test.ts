@@ -39,7 +39,9 @@ test.each([...COMMANDS.keys()])('each flag of %s is on its page or in a topic th
   const shown = [page, ...topicsOn(page).map((topic) => outputOf('help', topic))].flatMap(flagsOn);
   const { options = [] } = program.commands.find((each) => each.name() === name) ?? {};
   expect(options.filter(({ long = '', hidden }) => hidden === shown.includes(long))).toEqual([]);
-  expect(topicsOn(page)).toEqual(expect.arrayContaining(['stores', 'exit-codes']));
+  expect(topicsOn(page)).toEqual(
+    expect.arrayContaining([name === 'generate-root' ? 'logins' : 'stores', 'exit-codes']),
+  );
 });
 
 test('the explanation comes before the flags, and the examples after them', () => {
