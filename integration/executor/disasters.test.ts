@@ -1,30 +1,32 @@
 /** Runs the commands of docs/servers/disasters.md as they stand there, on a terminal of a machine with its own server. */
 import { randomBytes } from 'node:crypto';
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
-import { QUORUM_SECTION, readServerCommands } from '../../scripts/docs/disasters.ts';
+import {
+  LOGINS_SECTION,
+  NO_LOGIN_SECTION,
+  QUORUM_SECTION,
+  readServerSections,
+} from '../../scripts/docs/disasters.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
 import type { ExecutorReport } from '../../src/api/report.ts';
-import { shellWord } from '../../src/base/shell.ts';
-import { EXECUTOR } from '../bundles.ts';
-import { ExecutorContainer, type CommandResult } from '../sandbox/executor-container.ts';
+import { SNAPSHOT_POLICY } from '../../src/model/backup-login.ts';
+import type { CommandResult } from '../sandbox/executor-container.ts';
 import { OwnServer } from '../sandbox/own-servers.ts';
 import { Folder } from '../servers/folder.ts';
 import { MinioServer } from '../servers/minio.ts';
-import { KEYS } from '../servers/s3-server.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { neverAborted, openFor } from '../stores/backups.ts';
+import { PAGE, PageMachine, PREPARATION, type Values } from './page-machine.ts';
 
-const PAGE = await readServerCommands();
-const [[PREPARATION = ''] = []] = PAGE.values();
+const SECTIONS = await readServerSections();
 const SEAL_KEY = randomBytes(32).toString('hex');
 const STORE_PORT = 9000;
 
 const folder = shared(() => Folder.start());
 const minio = shared(() => MinioServer.start());
-const machine = shared(() => ExecutorContainer.start(folder().address));
+const page = shared(() => PageMachine.start(folder().address));
+const machine = () => page().container;
 
 /** It ends with the machine. */
 let bao: OwnServer;
@@ -33,17 +35,12 @@ let bucket: string;
 const sealWith = (id: string): string =>
   `seal "static" { current_key_id = "${id}", current_key = "file:///etc/openbao/seal.key" }`;
 
-/** Runs a script in the shell that the page's first commands prepare. */
-function inShell(script: string, variables: Readonly<Record<string, string>> = {}): Promise<CommandResult> {
-  const secrets: Readonly<Record<string, string>> = {
-    BAO_TOKEN: bao.token,
-    AWS_ACCESS_KEY_ID: KEYS.accessKeyId,
-    AWS_SECRET_ACCESS_KEY: KEYS.secretAccessKey,
-  };
-  const prepared = PREPARATION.replace(/(\w+)=…/g, (_all, name: string) => `${name}=${secrets[name] ?? ''}`);
-  const env = { PATH: '/openbao:/usr/local/bin:/usr/bin', server: bao.address, ...variables };
-  return machine().run(['sh', '-ec', `${prepared}\n${script}`], env, { cwd: '/var/tmp' });
-}
+const withServer = (variables?: Values): Values => ({
+  BAO_TOKEN: bao.token,
+  server: bao.address,
+  ...variables,
+});
+const inShell = (script: string): Promise<CommandResult> => page().inShell(script, withServer());
 
 async function shell(script: string): Promise<string> {
   const { exitCode, output } = await inShell(script);
@@ -51,33 +48,31 @@ async function shell(script: string): Promise<string> {
   return output.trim();
 }
 
-/** Answers the first prompt with the word that it asks for. Standard input stays open until the commands have ended. */
-const ANSWER = `until [ -e ended ] || grep -q 'Type .*:' screen; do sleep 0.1; done
-  if grep -q 'Type yes' screen; then printf 'yes\\r'; elif grep -q 'Type "restore"' screen; then printf 'restore\\r'; fi
-  until [ -e ended ]; do sleep 0.1; done`;
-
 /** Runs a block on a terminal, expects it to succeed, and returns the screen. */
-type RunBlock = (variables?: Readonly<Record<string, string>>) => Promise<string>;
+type RunBlock = (variables?: Values) => Promise<string>;
 
 const onTerminal =
   (block: string): RunBlock =>
-  async (variables) => {
-    const command = `timeout --foreground 120 sh -ec ${shellWord(block)}; code=$?; touch ended; exit $code`;
-    const { exitCode, output } = await inShell(
-      `rm -f ended; : >screen; (${ANSWER}) | script --quiet --flush --return --command ${shellWord(command)} screen`,
-      { NO_COLOR: '1', ...variables },
-    );
-    if (exitCode !== 0) throw new Error(`${block} ended with ${exitCode}:\n${output}`);
-    return output;
-  };
+  (variables) =>
+    page().onTerminal(block, withServer(variables));
+
+/** Ends a restore as the page does. */
+async function proveLogins(): Promise<void> {
+  for (const block of PAGE.get(LOGINS_SECTION)?.slice(0, 2) ?? []) await onTerminal(block)();
+  expect(await shell('cat journal; rm journal')).toContain('Backed up and verified');
+}
 
 const drilled: string[] = [];
 
-/** Declares the test of a section. It gets a function for each block, in the page's order, and fails unless it calls all. */
+/**
+ * Declares the test of a section. It gets a function for each block, in the page's order, and fails unless it calls all.
+ * A section that restores has to end with both logins.
+ */
 function drill(title: string, outcome: string, play: (...blocks: RunBlock[]) => Promise<void>): void {
   drilled.push(title);
-  test(`${title}: ${outcome}`, async () => {
-    const blocks = PAGE.get(title) ?? [];
+  const blocks = PAGE.get(title) ?? [];
+  const restores = blocks.some((block) => /backup-executor restore (?!.*--dry-run)/.test(block));
+  test(`${restores || title === LOGINS_SECTION ? 'LOGIN-1: ' : ''}${title}: ${outcome}`, async () => {
     const left = new Set(blocks);
     const tracked =
       (block: string): RunBlock =>
@@ -87,18 +82,30 @@ function drill(title: string, outcome: string, play: (...blocks: RunBlock[]) => 
       };
     await play(...blocks.map(tracked));
     expect([...left]).toEqual([]);
+    if (!restores) return;
+    expect(SECTIONS.get(title)).toContain('(#prove-both-logins)');
+    await proveLogins();
   });
 }
 
-async function write(path: string, text: string): Promise<void> {
-  await writeFile(join(folder().address, 'next'), text);
-  await machine().run(['install', '-D', join(folder().address, 'next'), path]);
+const write = (path: string, text: string): Promise<void> => page().write(path, text);
+
+/** Gives the service a new token, as docs/servers/set-up.md does, and returns it. */
+async function newServiceToken(period: string): Promise<string> {
+  const token = await bao.shell(`bao token create -orphan -policy=backup -period=${period} -field=token`);
+  await page().setServiceToken(token);
+  return token;
 }
 
 /** Writes a configuration file for a bucket of MinIO. */
-function configure(path: string, name: string, { address } = bao): Promise<void> {
+function configure(path: string, name: string): Promise<void> {
   const store = { endpoint: `http://localhost:${STORE_PORT}`, bucket: name, 'use-path-style': true };
-  const cluster = { address, cluster: 'production', origin: 'production-1', 'health-silence': '30s' };
+  const cluster = {
+    address: bao.address,
+    cluster: 'production',
+    origin: 'production-1',
+    'health-silence': '30s',
+  };
   return write(path, JSON.stringify({ ...store, ...cluster }));
 }
 
@@ -128,11 +135,12 @@ async function forwardStore(): Promise<void> {
 
 beforeAll(async () => {
   await forwardStore();
-  await write('/usr/local/bin/backup-executor', `#!/bin/sh\nexec ${pinnedNode()} ${EXECUTOR} "$@"\n`);
   await write('/etc/openbao/seal.key', SEAL_KEY);
   const sealKeyId = (await machine().run(['sha256sum', '/etc/openbao/seal.key'])).output.slice(0, 8);
   bao = await OwnServer.start(machine(), folder().address, { port: 8200, seal: sealWith(sealKeyId) });
   await shell(`cp ${bao.file} /etc/openbao/openbao.hcl`);
+  await bao.shell(`echo '${SNAPSHOT_POLICY}' | bao policy write backup -`);
+  await newServiceToken('168h');
 });
 
 beforeEach(async () => {
@@ -245,19 +253,53 @@ drill('The store is gone', 'the data comes back from the copy', async (restore) 
   await configure('/etc/backup-executor.yaml', 'gone');
   await restore();
   expect(await get('secret/app/db')).toBe('good');
+  await configure('/etc/backup-executor.yaml', await minio().newProtectedBucket('versions'));
 });
 
-test('each section with commands has a drill, here or in integration/quorum.test.ts', () => {
+drill(
+  LOGINS_SECTION,
+  'a token for backups that is expired or missing in the restored data is found, and replaced',
+  async (asAdministrator, runService, replaceToken) => {
+    const period = 20;
+    const token = await newServiceToken(`${period}s`);
+    const expired = Date.now() + (period + 1) * 1_000;
+    const { key } = await backUp();
+    await until('the backup is older than the period', async () => {
+      await bao.shell('bao token renew', token);
+      return Date.now() > expired;
+    });
+    await runService();
+
+    const restoreAndRepair = async (): Promise<void> => {
+      const printed = await shell(`backup-executor restore ${key}`);
+      expect(printed).toContain('The token that restored is still valid');
+      expect(printed).toContain(PAGE.get(LOGINS_SECTION)?.[1]?.trim());
+      await asAdministrator();
+      await backUp();
+      await expect(runService()).rejects.toThrow('ended with 1');
+      expect(await shell('cat journal')).toMatch(/login-refused.*A restore causes this.*bao token create/s);
+      await replaceToken();
+      await proveLogins();
+    };
+    await restoreAndRepair();
+    // The new token is newer than the backup, and so missing from it.
+    await restoreAndRepair();
+  },
+);
+
+test('each section with commands has a drill, here, in no-login.test.ts or in integration/quorum.test.ts', () => {
   const [introduction, ...sections] = [...PAGE].filter(([, blocks]) => blocks.length > 0);
   expect(introduction?.[1]).toEqual([PREPARATION]);
-  expect(sections.map(([title]) => title).sort()).toEqual([...drilled, QUORUM_SECTION].sort());
+  expect(sections.map(([title]) => title).sort()).toEqual(
+    [...drilled, NO_LOGIN_SECTION, QUORUM_SECTION].sort(),
+  );
 });
 
 // The last one, since it ends the server of the others.
 drill(
   'All servers are lost',
   'bucket and seal key bring secrets and logins to a new server, whose backups continue',
-  async (list, restore, backUpAgain, extractKey) => {
+  async (list, restore, extractKey) => {
     await backUp();
     await bao[Symbol.asyncDispose]();
     await shell('rm -r /var/tmp/8200 /etc/openbao/seal.key');
@@ -271,8 +313,9 @@ drill(
     await fresh.restart();
     expect(await until('the server serves', () => get('secret/app/db', fresh))).toBe('good');
 
-    await configure('/etc/backup-executor.yaml', bucket, fresh);
-    await backUpAgain();
+    bao = Object.assign(fresh, { token: bao.token });
+    await configure('/etc/backup-executor.yaml', bucket);
+    await proveLogins();
     expect((await backUp()).held).toBeUndefined();
   },
 );

@@ -25,7 +25,9 @@ test('after a rollback, latest is not restored until the next backup, and a test
   expect(refusedLogin.exitCode).not.toBe(0);
   expect(await restore('--dry-run')).toMatchObject({ exitCode: 0, report: { verified: { key: bad } } });
 
-  expect((await restore(good)).stdout).toContain('so that latest has this data:\n    backup-executor backup');
+  expect((await restore(good)).stdout).toMatch(
+    /own servers, run the scheduled.*Without a schedule: backup-executor backup/s,
+  );
   const { exitCode, stderr } = await restore('latest');
   expect([exitCode, stderr]).toEqual([
     2,

@@ -191,6 +191,6 @@ test('a restore on a terminal backs up first, and names exactly the standbys tha
   expect(stdout.includes('unsealed and up to date')).toBe(stale.length === 0);
   expect(stdout.includes('Restart these standbys')).toBe(stale.length > 0);
   // Its pre-restore backup shows the cluster's own servers.
-  expect(stdout).toContain('next: back up');
+  expect(stdout).toContain('- Run the scheduled backup now');
   expect(stdout).not.toContain('has not taken over');
 });

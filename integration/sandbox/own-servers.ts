@@ -72,8 +72,11 @@ export class OwnServer implements AsyncDisposable {
     return server;
   }
 
-  /** Starts it again, by default with the same seal. */
-  async restart(seal = this.#options.seal ?? ''): Promise<void> {
+  /**
+   * Starts it again, by default with the same seal.
+   * @param listener a further line for its listener
+   */
+  async restart(seal = this.#options.seal ?? '', listener = ''): Promise<void> {
     const { port, id = 'one', program = 'bao' } = this.#options;
     await this[Symbol.asyncDispose]();
     const lines = [
@@ -81,7 +84,7 @@ export class OwnServer implements AsyncDisposable {
       `api_addr = "${this.address}"`,
       `cluster_addr = "http://127.0.0.1:${port + 1}"`,
       `storage "raft" { path = "/var/tmp/${port}", node_id = "${id}", performance_multiplier = 1 }`,
-      `listener "tcp" { address = "127.0.0.1:${port}", tls_disable = 1 }`,
+      `listener "tcp" { address = "127.0.0.1:${port}", tls_disable = 1\n${listener} }`,
       seal,
     ];
     await writeFile(this.file, lines.join('\n'));

@@ -37,12 +37,23 @@ export async function readDisasters(): Promise<Disaster[]> {
 /** The section of docs/servers/disasters.md whose commands need three machines: integration/quorum.test.ts runs them. */
 export const QUORUM_SECTION = 'The quorum is lost';
 
-/** Reads the `sh` blocks of docs/servers/disasters.md, by the title of the page or of their main section. */
-export async function readServerCommands(): Promise<Map<string, string[]>> {
+/** The section of that page which ends each restore. */
+export const LOGINS_SECTION = 'Prove both logins';
+
+/** The section of that page which integration/executor/no-login.test.ts runs. */
+export const NO_LOGIN_SECTION = 'No login works';
+
+/** Reads the text of docs/servers/disasters.md, by the title of the page or of each main section. */
+export async function readServerSections(): Promise<Map<string, string>> {
   const sections = (await readPage('servers/disasters.md')).split(/^##? /m).slice(1);
+  return new Map(sections.map((section) => [section.slice(0, section.indexOf('\n')), section]));
+}
+
+/** Reads the `sh` blocks of each of {@link readServerSections}. */
+export async function readServerCommands(): Promise<Map<string, string[]>> {
   return new Map(
-    sections.map((section) => [
-      section.slice(0, section.indexOf('\n')),
+    [...(await readServerSections())].map(([title, section]) => [
+      title,
       [...section.matchAll(/```sh\n(.*?)```/gs)].map(([, script = '']) => script),
     ]),
   );

@@ -184,7 +184,7 @@ const FIXES: readonly [RegExp, (attempt: Attempt) => Words][] = [
     ({ secretId = '' }) =>
       /^(hv)?s\./.test(secretId)
         ? 'The secret ID is wrapped, and can be unwrapped only once: give what bao unwrap -field=secret_id prints.'
-        : 'The role ID or the secret ID is wrong, or the secret ID has expired or was used up: create a new one.',
+        : 'The role ID or the secret ID is wrong, or the secret ID has expired or was used up: create a new one. A restore causes this too, if the secret ID is newer than the backup.',
   ],
   [
     /client certificate|no chain matching|failed to match all constraints|tls connection required/i,

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { TOKEN_NOTICE, type TokenEnd } from '../api/token-end.ts';
 import { Failure } from '../base/failure.ts';
-import { byPlace, flag, words, type Words } from '../base/words.ts';
+import { byPlace, flag, joinWords, words, type Words } from '../base/words.ts';
 import type { OpenBaoNode } from './node.ts';
 
 /** A token that the user has given. */
@@ -49,18 +49,38 @@ export function noLogin(cause?: Failure): Failure {
   });
 }
 
+/** The `reason` of the refusal of a token that the server does not know. */
+const INVALID_TOKEN = 'invalid-token';
+
+/** For `catch` after a backup: adds how to replace a token that the server does not know. */
+export function addTokenRepair(error: unknown): never {
+  if (!(error instanceof Failure) || error.reason !== INVALID_TOKEN) throw error;
+  const place = byPlace({
+    kubernetes: 'in the Secret of spec.backup.tokenSecretRef',
+    machine: 'where they read it, such as BAO_TOKEN in /etc/backup-executor.env',
+  });
+  const repair = words`For scheduled backups, create a token as an administrator, and put it ${place}:\n  ${CREATE_TOKEN}`;
+  throw error.with({ hint: joinWords([error.hintWords ?? '', repair], '\n'), cause: error });
+}
+
 function refusal(node: OpenBaoNode, { token, source }: GivenToken, cause: Failure): Failure {
-  const [description, fix] = isOfNamespace(token)
+  const isForeign = isOfNamespace(token);
+  const [description, fix] = isForeign
     ? [
         'belongs to an OpenBao namespace',
         'Snapshots can be read only in the root namespace: create a token there, without BAO_NAMESPACE.',
       ]
     : [
         'is not valid',
-        'It has expired, was revoked or used up, or belongs to another cluster: create a new one.',
+        'It has expired, was revoked or used up, or belongs to another cluster: create a new one. ' +
+          'A restore causes this too, if the token is newer than the backup, or has expired in its data.',
       ];
   const hint = source === undefined ? fix : `${fix} The token is from ${source}.`;
-  return new Failure('login-refused', `${node.address}: the token ${description}`, { hint, cause });
+  return new Failure('login-refused', `${node.address}: the token ${description}`, {
+    hint,
+    cause,
+    reason: isForeign ? undefined : INVALID_TOKEN,
+  });
 }
 
 /** Tokens of all namespaces but the root end with the ID of theirs. */
@@ -82,7 +102,8 @@ const tokenSchema = z.object({
 
 type TokenData = z.output<typeof tokenSchema>['data'];
 
-const MAKE_PERIODIC = 'Create one that each run renews: bao token create -orphan -policy=backup -period=168h';
+const CREATE_TOKEN = 'bao token create -orphan -policy=backup -period=168h';
+const MAKE_PERIODIC = `Create one that each run renews: ${CREATE_TOKEN}`;
 
 /** How long a token lasts. */
 export interface Renewal {

@@ -3,6 +3,7 @@ import { changesAnyOf } from '../../api/key-changes.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
+import { joinWords } from '../../base/words.ts';
 import type { RestorePlan } from '../operations/restore/plan.ts';
 import { messagesBesidesPredecessors, type Doubt } from '../../history/verdict.ts';
 import type { GivenFlags } from '../config/settings.ts';
@@ -52,23 +53,63 @@ export function undoCommand(
   return ['backup-executor restore', shellWord(nameIn(settings, key)), ...repeated, ...force].join(' ');
 }
 
-/** What to do after a restore. The flags are repeated only if they lead to the cluster's own store as it is now. */
+/** One run of the scheduled backup with its own login, if it is set up as in docs/servers/set-up.md. */
+const RUN_SERVICE = 'systemctl start backup-executor.service';
+
+/** What is known after a restore. */
+export interface Aftermath {
+  readonly hasTakenOver: boolean;
+  /** Whether the token that restored is valid in the restored data; undefined if that is not known. */
+  readonly tokenValid: boolean | undefined;
+}
+
+/** Whether a restore ends with {@link nextSteps}. A test needs no backup, and after a Job the operator and the plugin continue. */
+export function hasNextSteps({ settings }: Pick<CommandInput, 'settings'>): boolean {
+  return settings.test !== true && settings.jobName === undefined;
+}
+
+/** What to do after a restore: prove the login of an administrator, and that of the scheduled backup. */
 export function nextSteps(
-  { flags, options, settings }: CommandInput,
-  { backup }: RestorePlan,
-  hasTakenOver: boolean,
+  input: Pick<CommandInput, 'flags' | 'options'>,
+  { backup }: Pick<RestorePlan, 'backup'>,
+  { hasTakenOver, tokenValid }: Aftermath,
 ): string[] {
-  if (settings.test === true) return [];
-  const isOwnStore = backup.manifest !== undefined && backup.manifest.firstStored === undefined;
-  const repeated =
-    isOwnStore && options.asOf === undefined ? flagWords({ ...withoutKeys(flags), takeOver: undefined }) : [];
-  const command = ['backup-executor backup', ...repeated].join(' ');
-  if (hasTakenOver) return [`  next: back up, so that latest has this data: ${command}`];
+  const token =
+    tokenValid === undefined
+      ? ''
+      : ` The token that restored is ${tokenValid ? 'still' : 'not'} valid in this data.`;
   return [
-    "  If these are the cluster's own servers, back them up now, so that latest has this data:",
-    `    ${command}`,
-    '    If that backup reports a break, it lists what differs, and the command that ends it.',
-    "  If this was a test, never back them up into the cluster's folder. latest is refused there",
-    "    until the cluster's next backup. Next time, add --test.",
+    '  next: all logins are now those of the backup. Prove two of them:',
+    `  - Log in as an administrator.${token}`,
+    '    If no login works, see: backup-executor generate-root --help',
+    `  - ${hasTakenOver ? 'Run' : "If these are the cluster's own servers, run"} the scheduled backup now, so that latest has this data:`,
+    `      ${RUN_SERVICE}`,
+    '    Its token may be expired or missing in this data. A backup with your token does not show that.',
+    `    Without a schedule: ${backupCommand(input, backup)}`,
+    ...(hasTakenOver
+      ? []
+      : [
+          '    If that backup reports a break, it lists what differs, and the command that ends it.',
+          "  If this was a test, never back them up into the cluster's folder. latest is refused there",
+          "    until the cluster's next backup. Next time, add --test.",
+        ]),
   ];
+}
+
+/** Adds a short form of {@link nextSteps} to the failure of a restore whose servers are not back yet. */
+export function withNextSteps(failure: Failure, input: Pick<CommandInput, 'settings'>): Failure {
+  if (!hasNextSteps(input)) return failure;
+  const next = `Once the servers are back, prove two logins of the backup: log in as an administrator, and run the scheduled backup: ${RUN_SERVICE}`;
+  return failure.with({ hint: joinWords([failure.hintWords ?? '', next], '\n') });
+}
+
+/** The flags are repeated only if they lead to the cluster's own store as it is now. */
+function backupCommand(
+  { flags = {}, options }: Pick<CommandInput, 'flags' | 'options'>,
+  { manifest }: RestorePlan['backup'],
+): string {
+  const isOwnStore = manifest !== undefined && manifest.firstStored === undefined;
+  const repeated =
+    isOwnStore && options.asOf === undefined ? flagWords({ ...flags, takeOver: undefined }) : [];
+  return ['backup-executor backup', ...repeated].join(' ');
 }

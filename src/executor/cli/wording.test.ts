@@ -118,6 +118,18 @@ describe('without Kubernetes', () => {
     await errorOf(['backup', ...line], { HOME: folder });
     await errorOf(['check', '--send-test-failure', ...line], { HOME: folder });
   });
+
+  test('a backup whose token is refused names a restore as a cause, and the repair', async () => {
+    if (recording === undefined) throw new Error('no responses of OpenBao are recorded');
+    const denied = {
+      'GET sys/storage/raft/snapshot': { status: 403, body: { errors: ['permission denied'] } },
+    };
+    const responses = { ...recording.responses, denied };
+    await using server = await replay({ ...recording, responses }, 'active', 'unknown token', 'denied');
+    expect(
+      await errorOf(['backup', `--address=${server.address}`, ...FOLDER], { BAO_TOKEN: 's.old' }),
+    ).toMatch(/not valid.*A restore causes this.*backup-executor\.env:\n {2}bao token create -orphan/s);
+  });
 });
 
 describe('a setting has the name that the user wrote', () => {

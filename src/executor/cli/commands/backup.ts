@@ -3,6 +3,7 @@ import type { Settings } from '../../../api/settings.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
 import { joinWords, note, sentences, toned, warning, words, type Words } from '../../../base/words.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
+import { addTokenRepair } from '../../../openbao/token.ts';
 import { shortId } from '../../../archive/short-id.ts';
 import { kindOf } from '../../config/backup-kind.ts';
 import { locationOf, openRepository } from '../../config/repository.ts';
@@ -89,7 +90,7 @@ export const backupCommand: Command = {
       log,
       progress,
       signal,
-    });
+    }).catch(addTokenRepair);
     const done = await runMaintenance({
       repository,
       policy,

@@ -25,7 +25,8 @@ import {
   type CommandResult,
 } from '../command.ts';
 import { restoreAndRecord, type Tracking } from '../../operations/restore/track.ts';
-import { nextSteps, refuseLatest, undoCommand } from '../restore-advice.ts';
+import { isTokenValid } from '../../operations/restore/token.ts';
+import { hasNextSteps, nextSteps, refuseLatest, undoCommand, withNextSteps } from '../restore-advice.ts';
 import { obtainConsent } from '../restore-consent.ts';
 import { tryKeys } from '../restore-keys.ts';
 import { dryRun, logLines, planText, warningsOf, type Prepared } from '../restore-plan.ts';
@@ -153,11 +154,17 @@ async function replace(
     const { cluster, hasTakenOver } = await restoreAndRecord(restore, plan, tracking);
     const keysTried = trial.opened !== undefined;
     const result = restoredResult(plan, cluster, { preRestoreBackup, undo, keysTried });
-    return { ...result, text: joinWords([result.text, ...nextSteps(input, plan, hasTakenOver)], '\n') };
+    if (!hasNextSteps(input)) return result;
+    const steps = nextSteps(input, plan, { hasTakenOver, tokenValid: await isTokenValid(restore) });
+    return { ...result, text: joinWords([result.text, ...steps], '\n') };
   } catch (error) {
     const failure = asFailure(error);
     if (failure.code !== 'restore-unsettled') throw error;
-    return { data: { keys: plan.keys }, text: '', failure };
+    return {
+      data: { keys: plan.keys },
+      text: '',
+      failure: withNextSteps(failure, input),
+    };
   }
 }
 

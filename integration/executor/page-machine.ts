@@ -1,0 +1,97 @@
+/** A machine that is set up as docs/servers/set-up.md says, for the commands of docs/servers/disasters.md. */
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { readServerCommands } from '../../scripts/docs/disasters.ts';
+import { pinnedNode } from '../../scripts/pinned-node.ts';
+import { shellWord } from '../../src/base/shell.ts';
+import { EXECUTOR } from '../bundles.ts';
+import { ExecutorContainer, type CommandResult } from '../sandbox/executor-container.ts';
+import type { ServerProgram } from '../servers/openbao.ts';
+import { KEYS } from '../servers/s3-server.ts';
+
+/** The `sh` blocks of the page, by the title of their section. */
+export const PAGE = await readServerCommands();
+/** The page's first block, which prepares the shell for all others. */
+export const [[PREPARATION = ''] = []] = PAGE.values();
+
+const UNIT = await readFile(join(import.meta.dirname, '../../docs/systemd/backup-executor.service'), 'utf8');
+const inUnit = (name: string): string => new RegExp(`^${name}=(.+)$`, 'm').exec(UNIT)?.[1] ?? '';
+
+/** Runs the service as systemd would: with nothing of the caller's environment, and with its output in the file `journal`. */
+const SYSTEMCTL = `#!/bin/sh
+[ "$*" = 'start backup-executor.service' ] &&
+  env -i sh -ac '. ${inUnit('EnvironmentFile')}; ${inUnit('ExecStart')}' </dev/null >/var/tmp/journal 2>&1 || exit 1`;
+
+const STORE_KEYS = { AWS_ACCESS_KEY_ID: KEYS.accessKeyId, AWS_SECRET_ACCESS_KEY: KEYS.secretAccessKey };
+
+/** Values by their names: variables of a shell, or what is typed at each prompt. */
+export type Values = Readonly<Record<string, string>>;
+
+const CONSENT: Values = { 'Type yes': 'yes', 'Type "restore"': 'restore' };
+
+/** See the top of this file. */
+export class PageMachine implements AsyncDisposable {
+  readonly container: ExecutorContainer;
+  readonly #folder: string;
+
+  private constructor(container: ExecutorContainer, folder: string) {
+    this.container = container;
+    this.#folder = folder;
+  }
+
+  /** @param folder one of this machine, which it shares */
+  static async start(folder: string, program: ServerProgram = 'bao'): Promise<PageMachine> {
+    const machine = new PageMachine(await ExecutorContainer.startWith(program, folder), folder);
+    await machine.write(
+      '/usr/local/bin/backup-executor',
+      `#!/bin/sh\nexec ${pinnedNode()} ${EXECUTOR} "$@"\n`,
+    );
+    await machine.write('/usr/local/bin/systemctl', SYSTEMCTL);
+    return machine;
+  }
+
+  /** Writes a file, which may be a program. */
+  async write(path: string, text: string): Promise<void> {
+    await writeFile(join(this.#folder, 'next'), text);
+    await this.container.run(['install', '-D', join(this.#folder, 'next'), path]);
+  }
+
+  /** Gives the service its secrets. The last line has no end, as some editors leave it. */
+  setServiceToken(token: string): Promise<void> {
+    const lines = Object.entries({ BAO_TOKEN: token, ...STORE_KEYS }).map((entry) => entry.join('='));
+    return this.write(inUnit('EnvironmentFile'), lines.join('\n'));
+  }
+
+  /** Runs a script in the shell that {@link PREPARATION} sets up. */
+  inShell(script: string, variables: Values): Promise<CommandResult> {
+    const prepared = PREPARATION.replace(/(\w+)=…/g, '$1="$$$1"');
+    const env = { PATH: '/openbao:/usr/local/bin:/usr/bin', ...STORE_KEYS, ...variables };
+    return this.container.run(['sh', '-ec', `${prepared}\n${script}`], env, { cwd: '/var/tmp' });
+  }
+
+  /**
+   * Runs a script on a terminal, and expects it to succeed.
+   * @param typed what to enter once the screen shows a prompt
+   * @returns the screen
+   */
+  async onTerminal(script: string, variables: Values, typed = CONSENT): Promise<string> {
+    const typists = Object.entries(typed).map(
+      ([prompt, text]) => `(until [ -e ended ] || grep -qF ${shellWord(prompt)} screen; do sleep 0.1; done
+        [ -e ended ] || printf '%s\\r' ${shellWord(text)}) &`,
+    );
+    // Standard input stays open until the commands have ended.
+    const input = `${typists.join('\n')}\nuntil [ -e ended ]; do sleep 0.1; done`;
+    const command = `timeout --foreground 120 sh -ec ${shellWord(script)}; code=$?; touch ended; exit $code`;
+    const { exitCode, output } = await this.inShell(
+      `rm -f ended; : >screen; trap 'cat screen' EXIT
+      (${input}) | script --quiet --flush --return --command ${shellWord(command)} /dev/null >screen`,
+      { NO_COLOR: '1', ...variables },
+    );
+    if (exitCode !== 0) throw new Error(`${script} ended with ${exitCode}:\n${output}`);
+    return output;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.container[Symbol.asyncDispose]();
+  }
+}
