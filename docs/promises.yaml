@@ -98,6 +98,9 @@ DRILL-15: When the provider is gone and the volumes are lost, the commands of th
 DRILL-16: After the loss of the namespace, kept disks start again with their last write.
 DRILL-17: When all volumes are lost, restore refuses, and the commands that status prints bring back the latest backup.
 DRILL-18: A cluster that came back empty gets its data with the commands that status prints.
+LOGIN-1: Without Kubernetes, each restore ends with an administrator's login and one run of the service. A token for backups that is expired or missing in the restored data is named, and the manual's commands replace it.
+LOGIN-2: With only the recovery or unseal keys, the manual's commands lead to an administrator's login on OpenBao and Vault, show no key or token, and leave no root token.
+LOGIN-3: After an OpenBaoRestore, BackupReady is not True until backups have logged in to the restored data, or the operator has checked their role there.
 INIT-1: A cluster with initFrom generates no seal key, is not ready and makes no backup while it waits for key, store or version, and continues by itself.
 INIT-2: initFrom never replaces or deletes data, whatever was lost of status, labels and objects.
 INIT-3: A cluster with initFrom starts empty only with ifNone Initialize, and only if neither the store nor a copy has a trace of a backup.

@@ -158,7 +158,8 @@ export const BACKUP_CONDITIONS = {
       RoleFits:
         'Issuer, role and policy fit, as far as the operator [can read them](../back-up/backups.md#the-login-of-backups).',
       LoggedIn:
-        'A Job has logged in: with `spec.external` or `authPath`, with an AppRole, or after a refused run.',
+        'A Job has logged in: with `spec.external` or `authPath`, with an AppRole, with a token after a restore, or after a refused run.',
+      NotAsked: 'A restore replaces all tokens and roles. A Job tries the login once it has ended.',
       IssuerMismatch: 'See `BackupReady`.',
       RoleMissing: 'See `BackupReady`.',
       AudienceMismatch: 'See `BackupReady`.',

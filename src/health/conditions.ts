@@ -54,7 +54,7 @@ export function readyFinding(backup: BackupSpec, status: BackupStatus, seen: Rea
   if (obstacle !== undefined) return { ...obstacle, type, status: 'False' };
 
   const place = targetUrl(backup.target);
-  const isUnasked = checksLogin && login === undefined;
+  const isUnasked = checksLogin && login?.status !== 'True';
   const unasked = isUnasked ? 'OpenBao' : place;
   return isUnasked || status.target !== place
     ? { type, status: 'Unknown', reason: 'NotAsked', message: `${unasked} has not been checked yet` }

@@ -48,7 +48,7 @@ async function untouched(name: string): Promise<unknown> {
 }
 
 test(
-  'the data of another server is restored into one that others run, which asks for its unseal keys',
+  'LOGIN-3: the data of another server is restored into one that others run, which asks for its unseal keys and a new token for backups',
   async () => {
     await space().apply(s3().secret('s3'));
     const bucket = await s3().newBucket();
@@ -98,6 +98,17 @@ test(
     });
     expect(await to.bao(['kv', 'get', '-field=value', 'secret/greeting'], from)).toBe('backed up');
     expect(await untouched('to')).toEqual(before);
+
+    // The token of its backups is not in the data of the other server.
+    await untilCondition(space(), 'to-backups', {
+      type: 'BackupReady',
+      status: 'False',
+      reason: 'LoginRefused',
+    });
+    const create = ['token', 'create', '-policy=from-backup-login', '-period=24h', '-field=token'];
+    const stringData = { token: await to.bao(create, from) };
+    await space().apply(desired(Secret, { metadata: { name: 'to-backup-login' }, stringData }));
+    await untilCondition(space(), 'to-backups', { type: 'BackupReady', status: 'True' });
   },
   TIMEOUT,
 );

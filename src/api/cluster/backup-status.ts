@@ -200,6 +200,9 @@ export const backupStatusSchema = z.object({
     .string()
     .optional()
     .describe('The JWT auth method in which the operator has looked for the role of backups.'),
+  restoredTime: time
+    .optional()
+    .describe('When the last restore began. Absent with a JWT role that the operator checks itself.'),
   tokenEnd: tokenEndSchema
     .optional()
     .describe('End of the token in tokenSecretRef, as the last backup found it.'),

@@ -17,6 +17,7 @@ import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
 import { warnIfInterrupted, type Progress } from '../jobs/wait-for-job.ts';
 import { keyOf, withAllCandidates } from '../jobs/list.ts';
 import { copyOption } from '../jobs/use-copy.ts';
+import { describeLoginProofs } from '../render/both-logins.ts';
 import { describePreviewCommand, describeRestore } from '../render/restore.ts';
 import { refusal } from '../state/candidates.ts';
 import {
@@ -108,6 +109,7 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
         options.wait === true
           ? await untilRestored(access, created, { ...options, log, signal, view })
           : created;
+      if (options.wait === true) log(`\n${describeLoginProofs(cluster, access.typed)}`);
       output({ restore: restore.metadata.name, ...restore.status });
     });
 }

@@ -18,7 +18,7 @@ export function kubernetesStepOf({ namespace, cluster, copy, seal, isExternal }:
   const source = copy === undefined ? '{}' : `{ copy: ${copy} }`;
   const load = `kubectl openbao seal-key load … --namespace=${namespace} --for=${cluster}`;
   return {
-    title: `Apply namespace, credentials and the manifest with spec.initFrom: { source: ${source} }. For an earlier backup, add before: TIME to source, confirm as status shows, and remove it afterwards.`,
+    title: `Apply namespace, credentials and manifest with spec.initFrom: { source: ${source} }. For an earlier backup, add before: TIME to source, confirm as status shows, and remove it later. Then log in, and back up.`,
     commands: [
       'helm install openbao-operator ./chart -n openbao-system --create-namespace -f …',
       ...linesOf(`kubectl apply --namespace=${namespace} --filename=…`),

@@ -2,8 +2,8 @@ import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { UnusableSecret } from '../../../api/cluster/status.ts';
 import { loginKeysIn, PROVIDER_KEYS } from '../../../api/credentials.ts';
 import { textIn } from '../../../kube/secret-value.ts';
-import { isLoginTried } from '../../../model/backup-login.ts';
 import type { ReadContext } from '../../model/context.ts';
+import { isTriedByJob } from './restored-login.ts';
 
 type Target = BackupSpec['target'];
 
@@ -52,7 +52,7 @@ export async function checkSecrets(
       needs('tls.crt', 'tls.key'),
     ),
   ];
-  const versions = (isLoginTried(ctx.spec) ? all : [store]).map(({ version }) => version);
+  const versions = (isTriedByJob(ctx) ? all : [store]).map(({ version }) => version);
   return {
     problem: all.find(({ problem }) => problem !== undefined)?.problem,
     unusable: all.flatMap(({ unusable }) => unusable),

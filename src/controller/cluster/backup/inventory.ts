@@ -5,7 +5,7 @@ import type { Finding } from '../../../kube/conditions.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { KubeManifest } from '../../../kube/object.ts';
 import { uncountedOutcomes, type BackupStatus } from '../../../health/history.ts';
-import { checkedRole, isLoginTried } from '../../../model/backup-login.ts';
+import { checkedRole } from '../../../model/backup-login.ts';
 import { isListingDue, LIST_BACKUPS } from '../../../health/losses.ts';
 import { TARGET, targetUrl } from '../../../health/target.ts';
 import { labelsOf } from '../../../model/names.ts';
@@ -18,6 +18,7 @@ import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
 import { failedAtServer, loginIn, type TriedLogin } from './login.ts';
 import { executorInput } from './objects.ts';
 import type { ObservedBackups } from './observe.ts';
+import { isTriedByJob, loginAfterRestore, restoredTime } from './restored-login.ts';
 import type { Step } from './steps.ts';
 
 /** Milliseconds after which a login that OpenBao has refused is tried again. */
@@ -35,8 +36,8 @@ interface InventoryPlan {
 }
 
 /**
- * Decides whether to start the Job that lists the bucket. It also tries the login where the operator cannot check it, and from a refused run
- * until the login works again.
+ * Decides whether to start the Job that lists the bucket. It also tries the login where the operator cannot check it, again after
+ * each restore, and from a refused run until the login works again.
  */
 export function planInventory(
   ctx: ReadContext,
@@ -44,7 +45,8 @@ export function planInventory(
   status: BackupStatus,
 ): InventoryPlan {
   const check = inventoryJob(ctx, observed, 'check');
-  const triedLogin = (isLoginTried(ctx.spec) ? lastLogin : loginAfterRefusal)(ctx, observed, check);
+  const triedLogin =
+    loginAfterRestore(ctx) ?? (isTriedByJob(ctx) ? lastLogin : loginAfterRefusal)(ctx, observed, check);
   if (isBlocked(ctx, observed)) return { triedLogin, steps: [] };
   const job = dueJob(ctx, observed, status, { check, login: triedLogin?.finding });
   return {
@@ -59,7 +61,7 @@ function dueJob(
   status: BackupStatus,
   { check, login }: { readonly check: KubeManifest<Job>; readonly login: Finding | undefined },
 ): KubeManifest<Job> | undefined {
-  const isTried = isLoginTried(ctx.spec) || login?.status === 'False';
+  const isTried = isTriedByJob(ctx) || login?.status === 'False';
   if (isListed(status) && (!isTried || login?.status === 'True')) return dueListing(ctx, observed, status);
   return dueCheck(ctx, observed, isTried ? check : inventoryJob(ctx, observed, 'list'));
 }
@@ -154,7 +156,7 @@ function inventoryJob(
     },
     spec: { ...executorJob(executorInput(ctx, spec), command), ttlSecondsAfterFinished: INVENTORY_TTL },
   };
-  const marked = withDigest(job, secrets.version);
+  const marked = withDigest(job, secrets.version + (restoredTime(ctx) ?? ''));
   return { ...marked, spec: { ...marked.spec, ttlSecondsAfterFinished: ttlOf(ctx) } };
 }
 
@@ -224,6 +226,9 @@ function attemptsIn(
   check: KubeManifest<Job>,
 ): Record<'checks' | 'uncounted', Outcome[]> {
   const checks = outcomesOf(inventories.filter((run) => hasSameDigest(run.job, check)));
-  const logins = outcomesOf(backups).filter(({ failure }) => ABOUT_LOGIN.has(failure?.code));
+  // A pre-restore backup may have had the token of its restore.
+  const logins = outcomesOf(backups).filter(
+    ({ failure, report }) => ABOUT_LOGIN.has(failure?.code) && report?.backup?.kind !== 'pre-restore',
+  );
   return { checks, uncounted: uncountedOutcomes(cluster.status?.backup ?? {}, [...checks, ...logins]) };
 }

@@ -5,7 +5,7 @@ import type { Finding } from '../../../kube/conditions.ts';
 import { isFailing } from '../../../health/copies.ts';
 import { ACCEPTED, type BackupStatus } from '../../../health/history.ts';
 import { setUpOfSpec } from '../../../model/audit-fit.ts';
-import { authPathOf, checkedRole, isLoginTried } from '../../../model/backup-login.ts';
+import { authPathOf, checkedRole } from '../../../model/backup-login.ts';
 import { restorableFinding } from '../../../health/rehearsals.ts';
 import type { SealKeys } from '../../../seal-keys/keys.ts';
 import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
@@ -24,6 +24,7 @@ import { oldExecutorFinding } from './old-executor.ts';
 import type { BackupPlan } from './plan.ts';
 import { refusedFindings, refusedRetentionFinding, type Refusal } from './refusals.ts';
 import { stuckRehearsal } from './rehearsals.ts';
+import { isTriedByJob, restoredTime } from './restored-login.ts';
 
 /** The part of a cluster's report that is about backups and rehearsals. */
 export interface BackupReport extends Pick<History, 'events'> {
@@ -89,7 +90,7 @@ export function backupReport(
   const hint = storageHint(ctx.spec);
   const ready = readyFinding(spec, status, {
     secrets: observed.secrets.problem,
-    isLoginTried: isLoginTried(ctx.spec),
+    isLoginTried: isTriedByJob(ctx),
     login: triedLogin?.finding ?? checkedLoginOf(ctx, observed, around),
     ...podProblems(ctx, observed),
     unapplied: observed.unapplied,
@@ -121,6 +122,7 @@ export function backupReport(
     status: {
       ...status,
       ...loginFields(ctx, ready, triedLogin, justChecked),
+      restoredTime: restoredTime(ctx),
       summary: backupSummary(findings, isUnderWay),
     },
     events: [...events, ...ageEvents(ctx)],
@@ -152,7 +154,7 @@ function checkedLoginOf(
   { checkedLogin, justChecked }: Surroundings,
 ): Finding | undefined {
   const isMoving = justChecked?.finding.status === 'True' && justChecked.mount !== authPathOf(spec);
-  return isLoginTried(ctx.spec) || isMoving ? undefined : checkedLogin;
+  return isTriedByJob(ctx) || isMoving ? undefined : checkedLogin;
 }
 
 /** Where backups log in, and what the plugin needs to word the fix of a failing login itself. */
