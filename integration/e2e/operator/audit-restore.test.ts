@@ -83,7 +83,7 @@ test('AUDIT-1: a new cluster waits for that volume too, and then starts with the
   const namespace = space().name;
   const { data } = (await space().client.get(Secret, { namespace, name: 'bao-unseal-key' })) ?? {};
   await space().apply(desired(Secret, { metadata: { namespace, name: 'copy-unseal-key' }, data }));
-  const spec = { replicas: 1, initFrom: { source: { key, cluster: 'bao', target: backup.target } } } as const;
+  const spec = { replicas: 1, initFrom: { source: { key, target: backup.target } } } as const;
   await applyCluster(space(), 'copy', spec);
   const waits = { type: 'Initialized', status: 'False', reason: 'AuditDeviceMisfit' } as const;
   expect((await untilCondition(space(), 'copy', waits)).message).toContain(NAMES_THE_VOLUME);
