@@ -105,11 +105,11 @@ export function withNextSteps(failure: Failure, input: Pick<CommandInput, 'setti
 
 /** The flags are repeated only if they lead to the cluster's own store as it is now. */
 function backupCommand(
-  { flags = {}, options }: Pick<CommandInput, 'flags' | 'options'>,
+  { flags, options }: Pick<CommandInput, 'flags' | 'options'>,
   { manifest }: RestorePlan['backup'],
 ): string {
   const isOwnStore = manifest !== undefined && manifest.firstStored === undefined;
   const repeated =
-    isOwnStore && options.asOf === undefined ? flagWords({ ...flags, takeOver: undefined }) : [];
+    isOwnStore && options.asOf === undefined ? flagWords({ ...withoutKeys(flags), takeOver: undefined }) : [];
   return ['backup-executor backup', ...repeated].join(' ');
 }
