@@ -2,6 +2,7 @@ import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from '@jest/globals';
+import { consulSnapshot } from '../../src/archive/testing/consul.ts';
 import { formatSealKeyFile } from '../../src/seal-keys/key-file.ts';
 import { parseConfiguration } from '../../src/sandbox/hcl.ts';
 import { SPELLINGS } from '../../src/sandbox/testing/spellings.ts';
@@ -212,5 +213,31 @@ test("restore takes a file without a bucket, but not Vault's for an OpenBao", as
   });
   expect(await shell('bao', 'bao read -field=value secret/canary')).toBe('changed');
   expect(await restore('bao.snap')).toMatchObject({ exitCode: 0 });
+  expect(await shell('bao', 'bao read -field=value secret/canary')).toBe('sings');
+});
+
+test('FILE-1: a file that is no snapshot is named for what it is, and --force sends none of it', async () => {
+  await writeFile(at('consul.snap'), consulSnapshot());
+  await shell(
+    'bao',
+    `mkdir nightly; cp bao.snap nightly; tar -czf nightly.tgz nightly; rm -r nightly
+     cp -r /var/tmp/bao data; cp data/vault.db .; tar -czf data.tgz data/vault.db; rm -r data; chmod a+r vault.db
+     bao write secret/canary value=changed`,
+  );
+  const env = { PATH, BAO_ADDR: addressOf('bao'), BAO_TOKEN: tokens.bao };
+  const run = (...args: string[]) => debian().execute(args, env, { cwd: at() });
+  for (const [file, named] of [
+    ['consul.snap', /is a snapshot of Consul.*\n.*consul snapshot restore/],
+    ['nightly.tgz', /such as "nightly\/bao.snap".*\n.*tar -xf FILE/],
+    ['vault.db', /is a Bolt database/],
+    ['data.tgz', /is a copy of a server's data folder/],
+  ] as const) {
+    for (const command of [['verify'], ['rehearse'], ['restore', '--force']])
+      expect(await run(...command, file)).toEqual({ exitCode: 17, output: expect.stringMatching(named) });
+  }
+  expect(await shell('bao', 'bao read -field=value secret/canary')).toBe('changed');
+
+  await shell('bao', 'tar -xf nightly.tgz');
+  expect(await run('restore', 'nightly/bao.snap')).toMatchObject({ exitCode: 0 });
   expect(await shell('bao', 'bao read -field=value secret/canary')).toBe('sings');
 });

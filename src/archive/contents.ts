@@ -6,7 +6,8 @@ import { StateReader, type StateSummary } from './state.ts';
 import type { TarListener } from './tar.ts';
 import { invalidSnapshot, PACK_AGAIN } from './invalid-snapshot.ts';
 
-const FILES = ['meta.json', 'state.bin', 'SHA256SUMS', 'SHA256SUMS.sealed'] as const;
+/** All that a snapshot contains. */
+export const SNAPSHOT_FILES = ['meta.json', 'state.bin', 'SHA256SUMS', 'SHA256SUMS.sealed'] as const;
 /** The server accepts fewer bytes than this for every file except `state.bin`. */
 const SMALL_FILE_BYTES = 8_192;
 
@@ -106,7 +107,7 @@ export class ContentsVerifier implements TarListener {
 
   /** Refuses at once what a restore would refuse, so that nothing large is kept in memory. */
   begin(name: string, bytes: number): void {
-    if (!FILES.some((known) => known === name))
+    if (!SNAPSHOT_FILES.some((known) => known === name))
       throw invalidSnapshot(`contains ${JSON.stringify(name)}, which OpenBao would refuse`, PACK_AGAIN);
     if (this.#files.has(name)) throw invalidSnapshot(`contains ${name} twice`);
     if (name !== 'state.bin' && bytes >= SMALL_FILE_BYTES) {
@@ -143,7 +144,7 @@ export class ContentsVerifier implements TarListener {
     };
   }
 
-  #file(name: (typeof FILES)[number]): ArchiveFile {
+  #file(name: (typeof SNAPSHOT_FILES)[number]): ArchiveFile {
     const file = this.#files.get(name);
     if (!file) throw invalidSnapshot(`lacks ${name}`);
     return file;

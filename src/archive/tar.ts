@@ -75,7 +75,7 @@ export class TarReader {
   }
 
   #file(block: Buffer): void {
-    const type = String.fromCharCode(block.readUInt8(156));
+    const type = typeOf(block);
     const name = nameOf(block);
     const size = this.#extendedSize ?? octalAt(block, 124, 12);
     if (this.#emptyBlocks > 0 || !isValidHeader(block) || !Number.isSafeInteger(size)) throw invalidHeader();
@@ -116,6 +116,32 @@ export class TarReader {
     if (this.#padding === 0) this.#step = (next) => this.#header(next);
     return part.length + padding;
   }
+}
+
+/** A file in the beginning of an archive. */
+export interface FileAtStart {
+  readonly name: string;
+  /** As much of its content as that beginning has. */
+  readonly start: Buffer;
+}
+
+/** The regular files in the first bytes of any tar archive; undefined if these are of none. */
+export function filesAtStart(bytes: Buffer): FileAtStart[] | undefined {
+  const files: FileAtStart[] = [];
+  let at = 0;
+  while (at + BLOCK_BYTES <= bytes.length) {
+    const block = bytes.subarray(at, at + BLOCK_BYTES);
+    if (!isValidHeader(block)) break;
+    const [name, size] = [nameOf(block), octalAt(block, 124, 12)];
+    at += BLOCK_BYTES;
+    if (isRegularFile(typeOf(block), name)) files.push({ name, start: bytes.subarray(at, at + size) });
+    at += Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES;
+  }
+  return at === 0 ? undefined : files;
+}
+
+function typeOf(block: Buffer): string {
+  return String.fromCharCode(block.readUInt8(156));
 }
 
 function invalidHeader(): Failure {

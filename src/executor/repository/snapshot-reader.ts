@@ -2,6 +2,7 @@ import { pipeline, Readable } from 'node:stream';
 import { constants, createGunzip, gunzipSync } from 'node:zlib';
 import { borrow } from '../../base/borrow.ts';
 import { asFailure, Failure, messageOf } from '../../base/failure.ts';
+import { foreignFile } from '../../archive/foreign-files.ts';
 import { GZIP_SIGNATURE } from '../../archive/gzip-header.ts';
 import { invalidSnapshot } from '../../archive/invalid-snapshot.ts';
 import { verifyStream } from '../../archive/verify-stream.ts';
@@ -24,15 +25,22 @@ export interface SnapshotReader extends Pick<Repository, 'url' | 'verify'> {
   ) => Promise<AsyncIterable<Buffer>>;
 }
 
-/** Packed bytes that contain the first tar header, even after a long file name in the gzip header. */
+/** Packed bytes that contain the first tar headers, even after a long file name in the gzip header. */
 const HEAD_BYTES = 2_048;
 
-/** Reads snapshots that others have saved: also one that a script has gzipped again, as if it had not, and what else a server takes. */
+/**
+ * Reads snapshots that others have saved: also one that a script has gzipped again, as if it had not, and what else a server takes. A
+ * file of another kind fails with `snapshot-unproven`, and what it is, before any of it is passed on.
+ */
 export function unwrapping(source: Pick<SnapshotReader, 'url' | 'read'>): SnapshotReader {
   const read: SnapshotReader['read'] = async (key, signal, options) => {
     const body = await source.read(key, signal);
-    const { head, chunks } = await peek(options?.borrowed ? borrow(body) : body);
-    return head.subarray(0, GZIP_SIGNATURE.length).equals(GZIP_SIGNATURE) ? gunzip(chunks) : chunks;
+    const outer = await peek(options?.borrowed ? borrow(body) : body);
+    const { head, chunks, close } = isGzip(outer.head) ? await peek(gunzip(outer.chunks)) : outer;
+    const failure = foreignFile(key, head);
+    if (failure === undefined) return chunks;
+    await close();
+    throw failure;
   };
   return {
     url: source.url,
@@ -42,13 +50,17 @@ export function unwrapping(source: Pick<SnapshotReader, 'url' | 'read'>): Snapsh
   };
 }
 
-/**
- * Looks into a gzip stream.
- * @returns its first unpacked bytes, none if it is not gzip; and the whole stream, which has to be read or ended
- */
-export async function peek(
-  source: AsyncIterable<Buffer>,
-): Promise<{ readonly head: Buffer; readonly chunks: AsyncIterable<Buffer> }> {
+/** A stream whose beginning is known. */
+interface Peeked {
+  /** Its first bytes, unpacked if it is gzip data. */
+  readonly head: Buffer;
+  /** The whole stream, which has to be read unless it is closed. */
+  readonly chunks: AsyncIterable<Buffer>;
+  readonly close: () => Promise<unknown>;
+}
+
+/** Looks into a stream. */
+export async function peek(source: AsyncIterable<Buffer>): Promise<Peeked> {
   const rest = source[Symbol.asyncIterator]();
   let first = Buffer.alloc(0);
   while (first.length < HEAD_BYTES) {
@@ -56,15 +68,21 @@ export async function peek(
     if (next.done === true) break;
     first = Buffer.concat([first, next.value]);
   }
+  const close = async (): Promise<unknown> => rest.return?.();
   async function* whole(): AsyncGenerator<Buffer> {
     try {
       yield first;
       yield* { [Symbol.asyncIterator]: () => rest };
     } finally {
-      await rest.return?.();
+      await close();
     }
   }
-  return { head: unpackStart(first.subarray(0, HEAD_BYTES)), chunks: whole() };
+  const start = first.subarray(0, HEAD_BYTES);
+  return { head: isGzip(start) ? unpackStart(start) : start, chunks: whole(), close };
+}
+
+function isGzip(bytes: Buffer): boolean {
+  return bytes.subarray(0, GZIP_SIGNATURE.length).equals(GZIP_SIGNATURE);
 }
 
 function unpackStart(packed: Buffer): Buffer {

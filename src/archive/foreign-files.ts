@@ -1,0 +1,130 @@
+/** Names the files that people mistake for a snapshot. Verification would call them damaged, and one may be a user's only backup. */
+import { posix } from 'node:path';
+import { Failure } from '../base/failure.ts';
+import { about } from './backup-names.ts';
+import { SNAPSHOT_FILES } from './contents.ts';
+import { entryAt } from './state.ts';
+import { filesAtStart, type FileAtStart } from './tar.ts';
+
+/** What a file is, and how to get to the data in it. */
+interface Kind {
+  /** Follows the word "is". */
+  readonly what: string;
+  readonly hint: string;
+}
+
+const NAME_IT = 'and name the snapshot that you get.';
+
+const packed = (what: string, command: string): Kind => ({
+  what,
+  hint: `Unpack it with ${command}, ${NAME_IT}`,
+});
+const encrypted = (program: string, command: string): Kind => ({
+  what: `encrypted with ${program}`,
+  hint: `Decrypt it with ${command}, ${NAME_IT}`,
+});
+const ofConsul = (what: string, command: string): Kind => ({
+  what: `${what} of Consul, not of OpenBao or Vault`,
+  hint: `Keep it: it may be a good backup of a Vault that stores its data in Consul. Put it into a new Consul with ${command}. With Vault stopped, vault operator migrate then moves the data to Raft storage.`,
+});
+const ofDisk = (what: string): Kind => ({
+  what,
+  hint: 'Keep it: it may have all the data. Start a server without a network on a copy of the data folder, and save a snapshot there.',
+});
+
+/** By their first bytes, read as Latin-1. */
+const SIGNATURES: readonly (readonly [RegExp, Kind])[] = [
+  /* eslint-disable no-control-regex -- these are binary formats */
+  [/^PK\x03\x04/, packed('a zip archive', 'unzip FILE')],
+  [/^7z\xbc\xaf\x27\x1c/, packed('a 7z archive', '7z x FILE')],
+  [/^\x1f\x8b\x08/, packed('compressed with gzip several times', 'gunzip < FILE > NEW')],
+  [/^\x28\xb5\x2f\xfd/, packed('compressed with zstd', 'zstd -d < FILE > NEW')],
+  [/^\xfd7zXZ\0/, packed('compressed with xz', 'xz -d < FILE > NEW')],
+  [/^BZh[1-9]/, packed('compressed with bzip2', 'bzip2 -d < FILE > NEW')],
+  [/^H4sI/, packed('encoded in Base64', 'base64 -d < FILE > NEW')],
+  [/^(age-encryption\.org\/|-----BEGIN AGE )/, encrypted('age', 'age -d -i IDENTITY -o NEW FILE')],
+  // The first packet has the session key: for a passphrase in version 4, or for a public key in version 3.
+  [
+    /^(-----BEGIN PGP MESSAGE|[\x8c\xc3].\x04|([\x84\xc1].|[\x85\xc1]..)\x03)/s,
+    encrypted('GnuPG', 'gpg -d -o NEW FILE'),
+  ],
+  [/^(Salted__|U2FsdGVkX1)/, encrypted('OpenSSL', 'openssl enc -d and the cipher that encrypted it')],
+  [
+    /^.{16}\xed\xda\x0c\xed/s,
+    ofDisk("a Bolt database, such as vault.db or raft.db from a server's data folder, or a snapshot of etcd"),
+  ],
+  /* eslint-enable no-control-regex */
+  [/^\[\s*\{\s*"key":\s*"[^"]*",\s*"flags":/, ofConsul('an export', 'consul kv import @FILE')],
+  [
+    /^(PGDMP|--\s+-- PostgreSQL database)/,
+    {
+      what: 'a dump of PostgreSQL, not a snapshot of Raft storage',
+      hint: 'Keep it: it may be a good backup of a server that stores its data there. Restore it with pg_restore or psql. With the server stopped, bao operator migrate then moves the data to Raft storage.',
+    },
+  ],
+  [
+    /^\{\s*"version":\s*\d+,\s*"key":/,
+    {
+      what: 'the manifest of a backup',
+      hint: 'Name its snapshot, which has the same name without .json.',
+    },
+  ],
+  // Verification quotes the beginning of a text, which must not happen to these.
+  [
+    /^((Unseal |Recovery )?Key \d+:|\{\s*"(unseal_|recovery_)?keys\w*":|[\w+/=.-]{24,}\s*(\n|$))/,
+    {
+      what: 'a text that seems to have keys or a token',
+      hint: 'Name the snapshot in its place. Keys and tokens have their own flags.',
+    },
+  ],
+];
+
+/**
+ * Why a saved file is no snapshot; undefined if it may be one, damaged or not, or is of no known kind.
+ * @param start its first bytes, unpacked if it is gzip data
+ */
+export function foreignFile(key: string, start: Buffer): Failure | undefined {
+  const files = filesAtStart(start);
+  const text = start.toString('latin1');
+  const kind = files === undefined ? SIGNATURES.find(([pattern]) => pattern.test(text))?.[1] : kindOf(files);
+  return kind && new Failure('snapshot-unproven', about(key, `is ${kind.what}`), { hint: kind.hint });
+}
+
+/** The files of Raft storage, and the keyring of file storage. */
+const OF_A_DISK = /(^|\/)((vault|raft)\.db|raft\/snapshots\/[^/]+\/(meta\.json|state\.bin)|core\/_keyring)$/;
+/** Files that a message names. */
+const NAMED_FILES = 3;
+
+/** What a tar archive is, by its first files. */
+function kindOf(all: readonly FileAtStart[]): Kind | undefined {
+  // The tar of macOS adds a file with attributes for each.
+  const files = all.filter(({ name }) => !posix.basename(name).startsWith('._'));
+  if (files.some(({ name }) => OF_A_DISK.test(name))) return ofDisk("a copy of a server's data folder");
+  const [state, meta] = ['state.bin', 'meta.json'].map(
+    (wanted) => files.find(({ name }) => posix.basename(name) === wanted)?.start,
+  );
+  if (state !== undefined) return otherRaftSnapshot(state, meta);
+  const others = files.filter(({ name }) => !SNAPSHOT_FILES.some((own) => own === posix.basename(name)));
+  if (files.length > 0 && others.length === 0) return undefined;
+  const names = others.slice(0, NAMED_FILES).map(({ name }) => JSON.stringify(name));
+  return {
+    what: `a tar archive of other files${names.length === 0 ? '' : `, such as ${names.join(', ')}`}`,
+    hint: 'Unpack it with tar -xf FILE. If there is a snapshot among its files, name that.',
+  };
+}
+
+/** Consul's data begins with a MessagePack map that has this one key. */
+const CONSUL_HEADER = '\x81\xa9LastIndex';
+/** How the Raft library names snapshots: term, index and time. OpenBao and Vault have their own store, which names them otherwise. */
+const LIBRARY_ID = /"ID":"\d+-\d+-\d+"/;
+
+/** Other programs with the same Raft library write the same files, but for the sealed checksums. */
+function otherRaftSnapshot(state: Buffer, meta: Buffer | undefined): Kind | undefined {
+  if (state.toString('latin1').startsWith(CONSUL_HEADER))
+    return ofConsul('a snapshot', 'consul snapshot restore FILE');
+  if (!LIBRARY_ID.test(meta?.toString() ?? '') || entryAt(state, 0) !== 'unknown') return undefined;
+  return {
+    what: 'a Raft snapshot of another program than OpenBao or Vault, such as Nomad',
+    hint: 'Keep it: it may be a good backup. Restore it with the program that saved it.',
+  };
+}
