@@ -189,7 +189,10 @@ const findingSchema = z.object({
   check: z.string().optional(),
   /** Title for people. */
   what: z.string(),
+  /** Whether it has not failed. */
   ok: z.boolean(),
+  /** False if it could not be found out. Missing otherwise, and from older executors. */
+  checked: z.boolean().optional().catch(undefined),
   /** Whether backups can be made without it. */
   optional: z.boolean(),
   /** Description for people. */

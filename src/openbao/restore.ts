@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { asFailure, Failure, messageOf } from '../base/failure.ts';
 import { parseDuration } from '../base/units.ts';
 import { byPlace, flag, words } from '../base/words.ts';
+import { hasCapability } from './capabilities.ts';
 import { responseTo } from './connection.ts';
 import { shortText } from './short-text.ts';
 import { pinConnection } from './leader.ts';
@@ -77,8 +78,6 @@ function durationOf(setting: string | number): number {
 
 const restorePath = (force: boolean): string => `sys/storage/raft/snapshot${force ? '-force' : ''}`;
 
-const capabilitiesSchema = z.object({ data: z.object({ capabilities: z.array(z.string()) }) });
-
 /**
  * Checks that a token may restore.
  * @returns false if the token may not read its own capabilities
@@ -90,12 +89,8 @@ export async function checkRestorePolicy(
   { force, signal }: Pick<PostOptions, 'force' | 'signal'>,
 ): Promise<boolean> {
   const path = restorePath(force);
-  const request = { token, body: { paths: [path] }, signal };
-  const response = await leader.request('POST', 'sys/capabilities-self', request).catch(() => undefined);
-  signal.throwIfAborted();
-  const capabilities = capabilitiesSchema.safeParse(response).data?.data.capabilities;
-  if (capabilities === undefined) return false;
-  if (capabilities.some((name) => ['update', 'root'].includes(name))) return true;
+  const mayRestore = await hasCapability(leader, token, { path, capability: 'update' }, signal);
+  if (mayRestore !== false) return mayRestore === true;
   throw new Failure('server-forbidden', `${leader.address}: the login may not restore`, {
     hint: `Its policy needs: path "${path}" { capabilities = ["update"] }`,
   });

@@ -15,6 +15,9 @@ export interface GivenToken {
   readonly isReplaceable?: boolean;
 }
 
+/** `sys/` is listed only for a token with a permission there, such as that for snapshots. */
+const seesSysSchema = z.object({ data: z.object({ secret: z.object({ 'sys/': z.object({}) }) }) });
+
 /**
  * Verifies that the server accepts a token.
  * @throws {Failure} `login-refused`; `config` if there is no token and no agent adds one
@@ -22,9 +25,10 @@ export interface GivenToken {
 export async function verifyToken(node: OpenBaoNode, given: GivenToken, signal: AbortSignal): Promise<void> {
   try {
     // The one request that every good token may make, whatever its policies are.
-    await node.request('GET', 'sys/internal/ui/mounts', { token: given.token, signal });
-    // That request needs no token. An agent's token may look itself up.
-    if (given.token === '') await node.request('GET', 'auth/token/lookup-self', { signal });
+    const mounts = await node.request('GET', 'sys/internal/ui/mounts', { token: given.token, signal });
+    // That request needs no token. An agent's token shows by the engines that it sees, or by looking itself up.
+    if (given.token === '' && !seesSysSchema.safeParse(mounts).success)
+      await node.request('GET', 'auth/token/lookup-self', { signal });
   } catch (error) {
     if (!(error instanceof Failure) || error.code !== 'server-forbidden') throw error;
     throw given.token === '' ? noLogin(error) : refusal(node, given, error);
@@ -127,7 +131,10 @@ export async function renewToken(
   const found = await node.request('GET', 'auth/token/lookup-self', { token, signal }).catch(() => undefined);
   const { data } = tokenSchema.safeParse(found).data ?? {};
   if (data !== undefined) return isReplaceable && isOfAgent(data) ? {} : endOf(data, isRenewed);
-  return isRenewed ? {} : { warning: `the token may not renew itself, and may expire. ${MAKE_PERIODIC}` };
+  if (isRenewed) return {};
+  return {
+    warning: `the token may not renew itself or look itself up, so its expiry is not checked. ${MAKE_PERIODIC}`,
+  };
 }
 
 /** An agent gets its tokens from the login of a machine, and logs in again before they expire. */

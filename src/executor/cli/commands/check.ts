@@ -26,7 +26,7 @@ export const checkCommand: Command = {
   name: 'check',
   summary: 'test the login, the snapshot permission and each permission on the store',
   details:
-    'Writes a small object and removes it again. With a KMS as the seal, it reads a snapshot and discards it. Reports what retention would delete, and what protects the bucket. ' +
+    'Writes a small object and removes it again. With a KMS as the seal, it reads a snapshot and discards it. What the login may not ask is "not checked", and fails nothing. Reports what retention would delete, and what protects the bucket. ' +
     'With --policy, and in a pipe, it prints the smallest policy for the folder of this cluster, and a pair of policies with which backups cannot delete.',
   settings: [
     ...SERVER_SETTINGS,
@@ -123,6 +123,7 @@ function reportFinding({
   side,
   check,
   ok,
+  checked,
   optional,
   description,
   failure,
@@ -133,6 +134,7 @@ function reportFinding({
     check,
     what,
     ok,
+    checked,
     optional,
     says: description,
     code: failure?.code,

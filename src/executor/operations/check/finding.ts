@@ -1,11 +1,13 @@
 import { asFailure, type Failure } from '../../../base/failure.ts';
 import type { Permission } from '../../repository/permissions.ts';
 import { Unlisted } from '../../repository/unlisted.ts';
-import type { Words } from '../../../base/words.ts';
+import { words, type Words } from '../../../base/words.ts';
 
 /** The result of one check. */
 export interface Finding extends Check {
   readonly ok: boolean;
+  /** False if it could not be found out. That is no failure, so it is `ok` too. */
+  readonly checked?: false;
   /** What was seen, or what is lost without it. */
   readonly description: Words;
   readonly failure?: Failure;
@@ -46,4 +48,9 @@ export async function runCheck(check: Check, test: () => Promise<Words>): Promis
 /** A finding about something that was seen without a test of its own; none without a failure. */
 export function findingOf(check: Check, failure: Failure | undefined): Finding[] {
   return failure === undefined ? [] : [{ ...check, ok: false, description: failure.words, failure }];
+}
+
+/** The finding for what could not be found out. It must not fail a run, since backups may well succeed. */
+export function notChecked({ side, check, optional }: Check, why: Words): Finding {
+  return { side, check, optional, ok: true, checked: false, description: words`not checked: ${why}` };
 }

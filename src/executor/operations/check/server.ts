@@ -1,12 +1,13 @@
 import type { ReportedServer } from '../../../api/report.ts';
-import { asFailure, Failure } from '../../../base/failure.ts';
+import { asFailure, Failure, type FailureCode } from '../../../base/failure.ts';
+import { hasCapability } from '../../../openbao/capabilities.ts';
 import { findLeader, withNodes } from '../../../openbao/leader.ts';
-import { login, type Credentials, type Session } from '../../../openbao/login.ts';
+import { login, withLogin, type Credentials, type Session } from '../../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../../../openbao/node.ts';
-import { DEFAULT_SNAPSHOT_LIMITS } from '../../../openbao/snapshot.ts';
+import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../../openbao/snapshot.ts';
 import { openSnapshot } from '../../../openbao/snapshot-source.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
-import { runCheck, type Check, type Finding } from './finding.ts';
+import { notChecked, runCheck, type Check, type Finding } from './finding.ts';
 import { sentences, words } from '../../../base/words.ts';
 
 const serverCheck = (check: Check['check']): Check => ({ side: 'server', check, optional: false });
@@ -47,7 +48,7 @@ export async function checkServer(
     );
     if (session === undefined) return { findings, server };
     const { token } = session;
-    const snapshot = await runCheck(serverCheck('snapshot'), () => mayRead(active, token, signal));
+    const snapshot = await checkSnapshot(active, token, credentials, signal);
     findings.push(snapshot);
     if (snapshot.ok) findings.push(...(await checkSeal({ cluster, leader: active, token }, server, signal)));
   } finally {
@@ -82,17 +83,43 @@ async function describe(node: OpenBaoNode, signal: AbortSignal): Promise<Reporte
   }
 }
 
-async function mayRead(leader: OpenBaoNode, token: string, signal: AbortSignal): Promise<string> {
-  const response = await leader.request('POST', 'sys/capabilities-self', {
-    token,
-    body: { paths: [SNAPSHOT] },
-    signal,
+/** Asks the server whether the token may read snapshots. If the token may not ask, a snapshot is begun instead. */
+async function checkSnapshot(
+  leader: OpenBaoNode,
+  token: string,
+  credentials: () => Credentials,
+  signal: AbortSignal,
+): Promise<Finding> {
+  const finding = await runCheck(serverCheck('snapshot'), async () => {
+    const mayRead = await hasCapability(leader, token, { path: SNAPSHOT, capability: 'read' }, signal);
+    if (mayRead === true) return 'may be read';
+    if (mayRead === false) {
+      throw new Failure('server-forbidden', 'the token has no permission to read snapshots', {
+        hint: `Add to its policy: path "${SNAPSHOT}" { capabilities = ["read"] }`,
+      });
+    }
+    // With its own login, as a backup has: a role's tokens may be good for one request.
+    await withLogin(leader, credentials(), signal, (fresh) => beginSnapshot(leader, fresh, signal));
+    return 'may be read: the server began to send one';
   });
-  const capabilities = (response as { data?: Record<string, string[]> } | undefined)?.data?.[SNAPSHOT] ?? [];
-  if (capabilities.some((capability) => capability === 'read' || capability === 'root')) return 'may be read';
-  throw new Failure('server-forbidden', 'the token has no permission to read snapshots', {
-    hint: `Add to its policy: path "${SNAPSHOT}" { capabilities = ["read"] }`,
-  });
+  const { failure } = finding;
+  if (failure === undefined || REFUSALS.includes(failure.code) || signal.aborted) return finding;
+  const why = failure.code === 'yielded' ? TOO_LONG : words`a snapshot did not begin: ${failure.words}`;
+  return notChecked(finding, words`the token may not read its capabilities, and ${why}`);
+}
+
+/** Failures that a backup with the same login would have too. */
+const REFUSALS: readonly FailureCode[] = ['server-forbidden', 'login-refused', 'config'];
+const TOO_LONG = 'the snapshot takes too long. A backup shows whether it works';
+/** Milliseconds to wait for the first bytes of a snapshot. A large database needs minutes, but a refusal comes at once. */
+const BEGIN_BUDGET = 5_000;
+
+/** Requests a snapshot, and ends the request at its first bytes. */
+async function beginSnapshot(leader: OpenBaoNode, token: string, signal: AbortSignal): Promise<void> {
+  const limits = { ...DEFAULT_SNAPSHOT_LIMITS, budget: BEGIN_BUDGET };
+  const chunks = (await readSnapshot(leader, token, limits, signal)).chunks[Symbol.asyncIterator]();
+  await chunks.next();
+  await chunks.return?.();
 }
 
 /** Seals whose key the server has in its memory. */
@@ -116,11 +143,13 @@ async function checkSeal(
       return `${sealType} has signed a snapshot`;
     } catch (error) {
       const failure = asFailure(error);
-      if (failure.code === 'yielded')
-        return 'not tested: the snapshot takes too long. A backup shows whether it works';
       const advice = `Check that the servers reach their ${sealType} seal, and that its login is still valid.`;
       throw failure.with({ cause: error, hint: sentences(advice, failure.hintWords) });
     }
   };
-  return [await runCheck(serverCheck('seal'), test)];
+  const finding = await runCheck(serverCheck('seal'), test);
+  const { code } = finding.failure ?? {};
+  if (code === 'yielded') return [notChecked(finding, TOO_LONG)];
+  // The permission is settled by now, so this token was good for only a few requests.
+  return [code === 'server-forbidden' ? notChecked(finding, 'the token may make no more requests') : finding];
 }

@@ -15,7 +15,8 @@ test.each([{ maxCount: 3 }, {}])('a lock is no missing permission, with the limi
   expect(findings.at(-1)).toMatchObject({
     check: 'delete',
     ok: true,
-    description: expect.stringMatching(/^not determined/),
+    checked: false,
+    description: expect.stringMatching(/^not checked/),
   });
 });
 

@@ -15,7 +15,7 @@ import {
   type LatestQuery,
 } from '../../../history/verdict.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { findingOf, runCheck, type Finding } from './finding.ts';
+import { findingOf, notChecked, runCheck, type Finding } from './finding.ts';
 import { sentences, words } from '../../../base/words.ts';
 import type { WouldDelete } from '../../../api/would-delete.ts';
 import { byKey } from '../../../base/paths.ts';
@@ -82,11 +82,11 @@ export async function checkStore(
 
 /** Retention deletes a backup once its lock has ended, so a lock is no missing permission. */
 function acceptLock(finding: Finding): Finding {
-  const { side, check, optional, failure } = finding;
-  if (check !== 'delete' || !(failure instanceof ObjectProtected)) return finding;
-  const description =
-    "not determined: the bucket's lock protects the test object. These credentials may be able to delete what is no longer locked";
-  return { side, check, optional, ok: true, description };
+  if (finding.check !== 'delete' || !(finding.failure instanceof ObjectProtected)) return finding;
+  return notChecked(
+    finding,
+    "the bucket's lock protects the test object. These credentials may be able to delete what is no longer locked",
+  );
 }
 
 function acceptMissingDelete(finding: Finding): Finding {
