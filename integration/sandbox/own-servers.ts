@@ -14,6 +14,8 @@ export interface OwnServerOptions {
   readonly id?: string;
   /** Its stanza `seal`; a Shamir seal without one. */
   readonly seal?: string;
+  /** Further lines of its configuration. */
+  readonly config?: string;
   /** Threshold and number of its unseal or recovery keys. */
   readonly shares?: readonly [threshold: number, count: number];
 }
@@ -77,7 +79,7 @@ export class OwnServer implements AsyncDisposable {
    * @param listener a further line for its listener
    */
   async restart(seal = this.#options.seal ?? '', listener = ''): Promise<void> {
-    const { port, id = 'one', program = 'bao' } = this.#options;
+    const { port, id = 'one', program = 'bao', config = '' } = this.#options;
     await this[Symbol.asyncDispose]();
     const lines = [
       'disable_mlock = true',
@@ -86,6 +88,7 @@ export class OwnServer implements AsyncDisposable {
       `storage "raft" { path = "/var/tmp/${port}", node_id = "${id}", performance_multiplier = 1 }`,
       `listener "tcp" { address = "127.0.0.1:${port}", tls_disable = 1\n${listener} }`,
       seal,
+      config,
     ];
     await writeFile(this.file, lines.join('\n'));
     const data = `/var/tmp/${port}`;

@@ -41,6 +41,11 @@ export function problemOf({ words }: Failure, key: string): Words {
   return words instanceof AboutObject && words.key === key ? words.problem : words;
 }
 
+/** The key of the object that a failure is about, if it names one. */
+export function keyIn({ words }: Failure): string | undefined {
+  return words instanceof AboutObject ? words.key : undefined;
+}
+
 /** A failure that names the backup that it is about. */
 export function withKey(key: string, failure: Failure): Failure {
   const { words } = failure;

@@ -2,6 +2,7 @@ import { asFailure, Failure } from '../base/failure.ts';
 import { flag, words } from '../base/words.ts';
 import { unsetVariableHint, type Seal } from './seal-configuration.ts';
 import { NO_SPACE, type ServerInput } from './server.ts';
+import { isUnloadable } from './unloadable.ts';
 
 /** For `catch`: if a full disk or a missing variable has stopped a temporary server, the failure says so. */
 export function explainFor(
@@ -19,7 +20,8 @@ export function explainFor(
       );
     }
     const hint = unsetVariableHint(input.seal, input.env);
-    if (hint === undefined || asFailure(error).code !== 'rehearsal-failed') throw error;
+    if (hint === undefined || asFailure(error).code !== 'rehearsal-failed' || isUnloadable(error))
+      throw error;
     throw asFailure(error).with({ cause: error, hint });
   };
 }

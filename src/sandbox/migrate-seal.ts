@@ -8,7 +8,14 @@ import { makeRootToken } from '../openbao/root-token.ts';
 import { initializeWithSeal, sendSnapshot, takeSnapshot } from './requests.ts';
 import { snapshotOf } from './rewrite-backup.ts';
 import { sealStanzas, type Seal } from './seal-configuration.ts';
-import { startServer, waitUntilActive, waitUntilStored, type Server, type ServerInput } from './server.ts';
+import {
+  quoteLogOf,
+  startServer,
+  waitUntilActive,
+  waitUntilStored,
+  type Server,
+  type ServerInput,
+} from './server.ts';
 import { words } from '../base/words.ts';
 
 /** The encrypted root key, and the type of its seal. */
@@ -38,15 +45,18 @@ export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> 
   const { folder, signal } = input;
   const keys = await readCoreEntries(await input.chunks(), KEY_ENTRIES);
   const seal = await withPluginFolder(input.seal, folder);
-  const start = (options: Seal['options']): Promise<Server> =>
-    startServer({
-      ...input,
-      logsRestore: input.isQuick,
-      stanzas: sealStanzas({ ...seal, options }),
-    });
+  const withServer = async <T>(
+    options: Seal['options'],
+    work: (server: Server) => Promise<T>,
+  ): Promise<T> => {
+    const stanzas = sealStanzas({ ...seal, options });
+    await using server = await startServer({ ...input, logsRestore: input.isQuick, stanzas });
+    return await work(server).catch(quoteLogOf(server));
+  };
   try {
-    const unsealKey = await restoreKeys(await start(seal.options), keys, input);
-    const entries = await migrate(await start({ ...seal.options, disabled: 'true' }), unsealKey, signal);
+    const unsealKey = await withServer(seal.options, (server) => restoreKeys(server, keys, input));
+    const disabled = { ...seal.options, disabled: 'true' };
+    const entries = await withServer(disabled, (server) => migrate(server, unsealKey, signal));
     return { entries, unsealKey };
   } catch (error) {
     signal.throwIfAborted();
@@ -73,24 +83,22 @@ async function withPluginFolder(seal: Seal, folder: string): Promise<Seal> {
 }
 
 /**
- * Gives an empty server the keys of the backup, and stops it once it has them.
+ * Gives an empty server the keys of the backup, and waits until it has them.
  * @returns its recovery key
  */
 async function restoreKeys(
-  started: Server,
+  server: Server,
   keys: Buffer,
   { isQuick, signal }: MigrationInput,
 ): Promise<string> {
-  await using server = started;
   const { token, key, clusterId: initialId, recovery } = await initializeWithSeal(server, signal);
   await sendSnapshot(server.node, token, snapshotOf(Buffer.concat([keys, recovery])), signal);
   await (isQuick === true ? waitUntilStored : waitUntilActive)(server, initialId, signal);
   return key;
 }
 
-/** Makes the recovery key of a server whose seal is disabled its unseal key, and stops it. */
-async function migrate(started: Server, key: string, signal: AbortSignal): Promise<Buffer> {
-  await using server = started;
+/** Makes the recovery key of a server whose seal is disabled its unseal key. */
+async function migrate(server: Server, key: string, signal: AbortSignal): Promise<Buffer> {
   await server.node.request('PUT', 'sys/unseal', { body: { key, migrate: true }, signal });
   await waitUntilActive(server, undefined, signal);
   const token = await makeRootToken(server.node, [key], signal);

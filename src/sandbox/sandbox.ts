@@ -14,7 +14,7 @@ import { makeRootToken } from '../openbao/root-token.ts';
 import { initialize, initializeWithSeal, sendSnapshot } from './requests.ts';
 import { rewriteBackup, type BackupSetup } from './rewrite-backup.ts';
 import { sealStanzas, type Seal } from './seal-configuration.ts';
-import { startServer, waitUntilActive, waitUntilStored, type Server } from './server.ts';
+import { quoteLogOf, startServer, waitUntilActive, waitUntilStored, type Server } from './server.ts';
 import { unpackBackup, type UnpackedBackup } from './unpack-backup.ts';
 import { requireKnownSeal, unsealWith } from './unseal.ts';
 import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
@@ -63,6 +63,8 @@ export interface Sandbox {
    * @returns undefined if there are some, and they cannot be read
    */
   readonly readAuditDevices: () => Promise<readonly AuditDevice[] | undefined>;
+  /** For `catch`, before it is closed: adds its log to the error of a request. */
+  readonly quoteLog: (error: unknown) => Promise<never>;
   readonly close: () => Promise<void>;
 }
 
@@ -121,18 +123,22 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
     confine: withoutNetwork,
   };
   const empty = resources.use(await startServer({ ...serverInput, logsRestore: input.isQuick }));
+  let running = empty;
+  const quoteLog: Sandbox['quoteLog'] = (error) => quoteLogOf(running)(error);
   const restart: Loading['restart'] = async (initialId) => {
     await waitUntilStored(empty, initialId, signal);
     await empty[Symbol.asyncDispose]();
-    return resources.use(await startServer(serverInput));
+    running = resources.use(await startServer(serverInput));
+    return running;
   };
   input.requireFit?.(await empty.node.health(signal));
   using backup = unpackBackup(input.chunks());
   const loading = { empty, backup, restart };
   const loaded = isStatic ? loadWithStaticSeal(loading, input) : loadWithShamir(loading, migrated, input);
-  const { server, archive, setup, added, open } = await loaded;
+  const { server, archive, setup, added, open } = await loaded.catch(quoteLog);
   const { node } = server;
-  if (open !== undefined) await requireAnyEngine({ node, token: open.token, signal }, archive);
+  if (open !== undefined)
+    await requireAnyEngine({ node, token: open.token, signal }, archive).catch(quoteLog);
   const auditDevices = async (): Promise<AuditDevice[] | undefined> => {
     if (usedAuditTables(setup.coreEntries).length === 0) return [];
     const entries = Buffer.concat([setup.coreEntries, added]);
@@ -148,6 +154,7 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
     open,
     plugins: setup.plugins,
     readAuditDevices: auditDevices,
+    quoteLog,
     close: () => kept.disposeAsync(),
   };
 }

@@ -1,22 +1,71 @@
+import { once } from 'node:events';
+import { Readable } from 'node:stream';
 import { expect, test } from '@jest/globals';
-import { waitUntilActive, type Server } from './server.ts';
+import { Failure } from '../base/failure.ts';
+import { ServerFailure } from '../openbao/refusal.ts';
+import { ServerLog } from './server-log.ts';
+import { quoteLogOf, waitUntilActive, type Server } from './server.ts';
+import { isUnloadable } from './unloadable.ts';
 
-function wait(failures: number, standby: boolean): Promise<string> {
+const line = (error: string): string => `2026-12-18T03:00:00.000Z [ERROR] core: ${error}\n`;
+const TWICE = 'cannot mount under existing mount';
+/** A server logs the cause, and then that its setup has failed. */
+const attempt = (cause = TWICE): string =>
+  line(`failed to mount entry: error="${cause}"`) + line(`post-unseal setup failed: error="${cause}"`);
+
+async function serverWith(logged: string, { standby = true, hasEnded = false } = {}): Promise<Server> {
+  const [log, output] = [new ServerLog(), Readable.from([logged])];
+  log.read(output);
+  await once(output, 'end');
   const health = { product: 'openbao', version: '2.4.0', sealed: false, standby, clusterId: 'id' };
-  const server = {
-    node: { health: () => Promise.resolve(health) },
-    errors: () => 'core: post-unseal setup failed: error="decryption failed"; '.repeat(failures),
-    hasEnded: () => false,
+  return {
+    node: { address: 'http://localhost', health: () => Promise.resolve(health) },
+    errors: () => log.errors,
+    failedSetups: () => log.failedSetups,
+    hasEnded: () => hasEnded,
   } as unknown as Server;
-  return waitUntilActive(server, undefined, AbortSignal.timeout(2_000), { maker: 'OpenBao 2.6.2' });
 }
 
-test('stops waiting for a sandbox whose setup keeps failing, and names both versions', async () => {
-  await expect(wait(3, true)).rejects.toMatchObject({
+const wait = (server: Server, maker = 'OpenBao 2.6.2'): Promise<unknown> =>
+  waitUntilActive(server, undefined, AbortSignal.timeout(2_000), { maker }).catch((error: unknown) => error);
+
+test('stops waiting for a sandbox whose setup keeps failing, quotes each error once, and names both versions', async () => {
+  const failure = await wait(await serverWith(attempt().repeat(3)));
+  expect(failure).toMatchObject({
     code: 'rehearsal-failed',
+    message: `the sandbox cannot load the data: core: failed to mount entry: error="${TWICE}"; core: post-unseal setup failed: error="${TWICE}"`,
     hint: expect.stringContaining('The sandbox ran OpenBao 2.4.0. Use OpenBao 2.6.2'),
   });
-  expect(await wait(1, false)).toBe('id');
+  expect(isUnloadable(failure)).toBe(true);
+});
+
+test('the data is named as the cause only if the sandbox ran the program that made the backup', async () => {
+  expect(await wait(await serverWith(attempt().repeat(3)), 'OpenBao 2.4.0')).toMatchObject({
+    hint: expect.stringContaining('the data is the likely cause'),
+  });
+});
+
+test('a setup that fails once, or on a slow machine, is waited out', async () => {
+  for (const logged of [attempt(), attempt('leadership lost while committing log').repeat(5)])
+    expect(await wait(await serverWith(logged, { standby: false }))).toBe('id');
+});
+
+test('a request that fails quotes the log, and a sandbox that has ended is named as such', async () => {
+  const refused = new ServerFailure('server-failed', 'http://localhost', 'internal error');
+  await expect(quoteLogOf(await serverWith(line('no keyring')))(refused)).rejects.toMatchObject({
+    code: 'server-failed',
+    message: 'http://localhost: internal error; the sandbox logged: core: no keyring',
+  });
+  const ended = await serverWith('panic: out of range\n', { hasEnded: true });
+  const broken = new ServerFailure('server-unreachable', 'http://localhost', 'connection reset');
+  for (const error of [broken, Object.assign(new Error('write EPIPE'), { code: 'EPIPE' })]) {
+    await expect(quoteLogOf(ended)(error)).rejects.toMatchObject({
+      code: 'rehearsal-failed',
+      message: 'the sandbox has ended: panic: out of range',
+    });
+  }
+  const ofStore = new Failure('store-unreachable', 'the store is down');
+  await expect(quoteLogOf(ended)(ofStore)).rejects.toBe(ofStore);
 });
 
 test.each([

@@ -5,13 +5,16 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { programName } from '../api/product.ts';
-import { Failure, messageOf } from '../base/failure.ts';
+import { asFailure, Failure, messageOf } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
 import { OpenBaoNode, type Health } from '../openbao/node.ts';
+import { ServerFailure } from '../openbao/refusal.ts';
 import { NOT_EXECUTED, type Confine } from './launchers.ts';
 import { killGroup, watchGroup } from './process-group.ts';
 import { serverConfiguration, unnamedFile } from './server-configuration.ts';
+import { MAX_ERROR_LENGTH, ServerLog } from './server-log.ts';
+import { UNLOADABLE } from './unloadable.ts';
 import { socketIn } from './work-folder.ts';
 import { ANY_KEY_HINT, otherKeyBytes } from './wrong-key.ts';
 import { words, field, flag, byPlace, type Words } from '../base/words.ts';
@@ -39,6 +42,8 @@ export interface Server extends AsyncDisposable {
   readonly node: OpenBaoNode;
   /** The last errors in its log. */
   readonly errors: () => string;
+  /** How often it has failed to load its data. */
+  readonly failedSetups: () => number;
   readonly hasEnded: () => boolean;
   /** Resolves when it has logged that a snapshot is on its disk, five seconds before it opens that data. */
   readonly restored: Promise<void>;
@@ -51,17 +56,9 @@ const START_TIMEOUT = 60_000;
 const REQUEST_TIMEOUT = 60_000;
 /** Milliseconds that OpenBao may need to open the data that it took. */
 const UNSEAL_TIMEOUT = 5 * 60_000;
-/** Lines of the log that a failure quotes. */
-const MAX_QUOTED_ERRORS = 4;
-/** Characters of an error with several lines that a failure quotes. */
-const MAX_ERROR_LENGTH = 600;
-/** Harmless errors that every server logs while it is empty, or its data is replaced. */
-const HARMLESS_ERRORS = /none were found|not initialized|cannot find peer|Raft RPC layer closed/;
 
 /** What Raft logs when a snapshot has replaced the database. */
 const RESTORED = /\[INFO\] +storage\.raft: restored user snapshot/;
-/** A server that cannot unseal itself at its start only warns. */
-const ERROR = /\[ERROR\]|^Error|panic:|failed to unseal core/i;
 
 /** Starts a server that only this user can reach, and waits until it responds. */
 export async function startServer(input: ServerInput): Promise<Server> {
@@ -114,15 +111,15 @@ async function spawnServer({
     // A process group of its own, so that its plugins end with it.
     detached: true,
   });
-  const errors: string[] = [];
+  const log = new ServerLog();
   let lastLine = '';
-  for (const stream of [child.stdout, child.stderr]) keepErrors(stream as Readable, errors);
+  for (const stream of [child.stdout, child.stderr]) log.read(stream as Readable);
   const restored = Promise.withResolvers<undefined>();
   createInterface(child.stderr as Readable).on('line', (line) => {
     lastLine = line.trim() || lastLine;
     if (RESTORED.test(line)) restored.resolve(undefined);
   });
-  const ended = once(child, 'close').catch((error: unknown) => errors.push(messageOf(error)));
+  const ended = once(child, 'close').catch((error: unknown) => log.add(messageOf(error)));
   const node = new OpenBaoNode({ timeout: REQUEST_TIMEOUT, socketPath: socket.path }, 'http://localhost');
   const stopWatching = watchGroup(child.pid);
   resources.defer(async () => {
@@ -135,24 +132,12 @@ async function spawnServer({
   return {
     node,
     // A program that cannot be run, and its launcher, print their error in another form than the log has.
-    errors: () => errors.join('; ') || (child.exitCode === null ? '' : lastLine.slice(0, MAX_ERROR_LENGTH)),
+    errors: () => log.errors || (child.exitCode === null ? '' : lastLine.slice(0, MAX_ERROR_LENGTH)),
+    failedSetups: () => log.failedSetups,
     hasEnded: () => child.exitCode !== null || child.signalCode !== null,
     restored: restored.promise,
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   };
-}
-
-/** Keeps the last errors in a log. The cause is often on the lines that follow, which have no time. */
-function keepErrors(log: Readable, errors: string[]): void {
-  let isKept = false;
-  createInterface(log).on('line', (line) => {
-    const continues = isKept && !/^\S+ \[[A-Z]+\]/.test(line);
-    isKept = continues || (ERROR.test(line) && !HARMLESS_ERRORS.test(line));
-    if (!isKept) return;
-    const text = `${continues ? errors.pop() : ''} ${line.replace(/^(\S+ \[(ERROR|WARN)\]|\s*\|)/, '')}`;
-    errors.push(text.replace(/\s+/g, ' ').trim().slice(0, MAX_ERROR_LENGTH));
-    errors.splice(0, errors.length - MAX_QUOTED_ERRORS);
-  });
 }
 
 /** Calls `find` until it returns something. Undefined if the server ends, or the timeout expires, first. */
@@ -177,8 +162,6 @@ const WITHOUT_KEY = /restore failed to get stored keys|failed to unseal core|err
 /** How the system reports a full disk. */
 export const NO_SPACE = /no space left|disk quota exceeded/i;
 
-/** What OpenBao logs each time that it cannot load the unsealed data. It retries forever. */
-const SETUP_FAILED = /post-unseal setup failed/g;
 /** A single failure can come from the restore that interrupts the setup. */
 const SETUP_TRIES = 3;
 
@@ -219,8 +202,8 @@ export async function waitUntilActive(
     if (health === undefined || health.sealed || health.standby) return undefined;
     return health.clusterId === before ? undefined : health.clusterId;
   });
-  if (id === undefined) throw serverFailure(server, 'did not become active', RESOURCES_HINT);
-  return id;
+  if (id !== undefined) return id;
+  throw serverFailure(server, server.hasEnded() ? HAS_ENDED : 'did not become active', RESOURCES_HINT);
 }
 
 /** Fails early if the log shows that waiting will not help. */
@@ -228,12 +211,16 @@ function requireProgress(server: Server, health: Health | undefined, hints: Back
   const errors = server.errors();
   if (NO_SPACE.test(errors)) throw serverFailure(server, 'cannot write', RESOURCES_HINT);
   if (WITHOUT_KEY.test(errors)) throw stayedSealed(server, hints);
-  if (health === undefined || [...errors.matchAll(SETUP_FAILED)].length < SETUP_TRIES) return;
-  throw serverFailure(
-    server,
-    'cannot load the data',
-    words`The sandbox ran ${programName(health.product, health.version)}. Use ${hints.maker ?? 'the version'}, which made the backup: set ${PROGRAM_SETTING}.`,
-  );
+  if (health !== undefined && server.failedSetups() >= SETUP_TRIES) throw unloadable(server, health, hints);
+}
+
+function unloadable(server: Server, { product, version }: Health, { maker }: BackupHints): Failure {
+  const program = programName(product, version);
+  const hint =
+    program === maker
+      ? `The sandbox ran ${program}, which made the backup, so the data is the likely cause. Servers that still have this data may not start again: keep them running.`
+      : words`The sandbox ran ${program}. Use ${maker ?? 'the version'}, which made the backup: set ${PROGRAM_SETTING}.`;
+  return serverFailure(server, 'cannot load the data', hint).with({ reason: UNLOADABLE });
 }
 
 /** The failure of a server whose seal does not open the data. */
@@ -268,6 +255,32 @@ const NOT_STORED = /error while restoring raft snapshot/;
 
 const RESOURCES_HINT =
   'Check that it has enough memory and disk space, and that its version fits the backup.';
+
+const HAS_ENDED = 'has ended';
+
+/** Milliseconds after a broken connection in which the end of its server is noticed. */
+const END_DELAY = 200;
+
+/** For `catch`: adds the log of a server to the error of a request to it, which says little more than "internal error". */
+export function quoteLogOf(server: Server): (error: unknown) => Promise<never> {
+  return async (error) => {
+    const failure = asFailure(error);
+    const isOwn = error instanceof ServerFailure && error.server === server.node.address;
+    const isBroken = isOwn ? failure.code === 'server-unreachable' : isReset(error);
+    if (isBroken) {
+      await sleep(END_DELAY);
+      if (server.hasEnded()) throw serverFailure(server, HAS_ENDED, RESOURCES_HINT).with({ cause: error });
+    }
+    if (!(isOwn || isBroken || failure.code === 'restore-refused') || server.errors() === '') throw error;
+    const message = words`${failure.words}; the sandbox logged: ${server.errors()}`;
+    throw failure.with({ message, cause: error });
+  };
+}
+
+/** An upload fails with the error of its socket. */
+function isReset(error: unknown): boolean {
+  return ['ECONNRESET', 'EPIPE'].includes(String((error as NodeJS.ErrnoException | undefined)?.code));
+}
 
 function serverFailure({ errors }: Server, problem: string, hint: Words): Failure {
   return new Failure('rehearsal-failed', `the sandbox ${problem}: ${errors() || 'it logged no error'}`, {

@@ -1,9 +1,10 @@
-import { asFailure } from '../../base/failure.ts';
+import { asFailure, type Failure } from '../../base/failure.ts';
 import type { Words } from '../../base/words.ts';
-import { withKey } from '../../archive/backup-names.ts';
+import { keyIn, withKey } from '../../archive/backup-names.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
 import { latestBackup } from '../../history/latest.ts';
+import { isUnloadable } from '../../sandbox/unloadable.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
 import { notesOnOffered, olderHint, type BackupSelector, type SelectedBackup } from '../repository/select.ts';
@@ -42,16 +43,34 @@ export async function withBackup(
       data: { ...result.data, ...(verdict && { verdict }), ...(notes.length > 0 && { notes }) },
     };
   } catch (error) {
-    const older =
-      isDamage(error) && repository !== undefined ? await findOlder(repository, key, input) : undefined;
-    if (older === undefined) throw error;
-    older.warnings.forEach(warn);
-    const failure = withKey(key, asFailure(error));
-    throw failure.with({
-      hint: olderHint(older.manifest, failure.hintWords, nameIn(input.settings, older.manifest.key)),
-      cause: error,
-    });
+    if (!isDamage(error)) throw error;
+    throw await withNextOlder(asFailure(error), key, { repository, selector: { ...selector, warn } }, input);
   }
+}
+
+/** For `catch`: the error for a backup that does not load names the next older one. */
+export function ifUnloadable(source: BackupSource, input: CommandInput): (error: unknown) => Promise<never> {
+  return async (error) => {
+    const failure = asFailure(error);
+    const key = isUnloadable(failure) ? keyIn(failure) : undefined;
+    throw key === undefined ? error : await withNextOlder(failure, key, source, input);
+  };
+}
+
+/** Adds the backup before `key` to the hint of a failure, if there is one. */
+export async function withNextOlder(
+  failure: Failure,
+  key: string,
+  { repository, selector }: Pick<BackupSource, 'repository' | 'selector'>,
+  input: CommandInput,
+): Promise<Failure> {
+  const older = repository && (await findOlder(repository, key, input));
+  if (older === undefined) return failure;
+  for (const warning of older.warnings) selector.warn?.(warning);
+  return (keyIn(failure) === undefined ? withKey(key, failure) : failure).with({
+    hint: olderHint(older.manifest, failure.hintWords, nameIn(input.settings, older.manifest.key)),
+    cause: failure,
+  });
 }
 
 /** The backup of the same cluster before `key`; undefined if there is none, or the store cannot be listed. */

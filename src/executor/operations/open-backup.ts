@@ -13,6 +13,7 @@ import type { Keys } from '../../reader/keys.ts';
 import { readBackup, type BackupInput } from '../../reader/read-backup.ts';
 import { readPair } from '../../reader/read-pair.ts';
 import type { Sandbox } from '../../sandbox/sandbox.ts';
+import { isUnloadable } from '../../sandbox/unloadable.ts';
 import { wrongStaticKey } from '../../sandbox/wrong-key.ts';
 import type { Candidate } from '../repository/select.ts';
 import { KeyFinder, type BackupToOpen, type FoundKeys, type KeyFinderInput } from './backup-keys.ts';
@@ -212,6 +213,7 @@ export class BackupOpener {
       }),
     ).catch((error: unknown) => {
       const failure = asFailure(error);
+      if (isUnloadable(failure)) throw withKey(facts.key, failure);
       if (cause === undefined || !OF_THE_SANDBOX.has(failure.code)) throw error;
       throw failure.with({
         message: words`${cause.words}, so it needs a sandbox: ${failure.words}`,
@@ -221,7 +223,7 @@ export class BackupOpener {
     try {
       this.#accept(opening, sandbox.archive, used);
       if (sandbox.open === undefined) throw sealed(facts, settings);
-      return await use(sandbox, sandbox.open);
+      return await use(sandbox, sandbox.open).catch(sandbox.quoteLog);
     } finally {
       await sandbox.close();
     }

@@ -4,6 +4,7 @@ import type { BackupFacts } from '../../archive/facts.ts';
 import { asFailure } from '../../base/failure.ts';
 import { words } from '../../base/words.ts';
 import type { SandboxInput } from '../../sandbox/sandbox.ts';
+import { isUnloadable } from '../../sandbox/unloadable.ts';
 import type { CoreEntries } from '../inspect/snapshot-facts.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 
@@ -42,9 +43,12 @@ export async function withEitherSeal<S extends SealSettings, T>(
     return await open(settings);
   } catch (error) {
     const failure = asFailure(error);
-    if (settings.disabled === undefined || failure.code !== 'rehearsal-failed') throw error;
+    // Data that does not load was unsealed, so that seal is the right one.
+    if (settings.disabled === undefined || failure.code !== 'rehearsal-failed' || isUnloadable(error))
+      throw error;
     return open({ ...settings, ...settings.disabled }).catch((other: unknown) => {
       signal.throwIfAborted();
+      if (isUnloadable(other)) throw other;
       const both = words`${failure.words}. Nor did the disabled seal open it: ${asFailure(other).words}`;
       throw failure.with({ message: both, cause: error });
     });

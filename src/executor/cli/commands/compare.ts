@@ -19,6 +19,7 @@ import {
   type CommandResult,
 } from '../command.ts';
 import { compareWithLive, liveSourceOf } from '../compare-live.ts';
+import { ifUnloadable } from '../with-backup.ts';
 
 /** `compare`: shows how the contents of two backups differ, or those of a backup and the live data. */
 export const compareCommand: Command = {
@@ -83,10 +84,12 @@ export const compareCommand: Command = {
     const second = await backupIn(secondSource, input.signal);
     const [older, newer] = second.facts.started < first.facts.started ? [second, first] : [first, second];
     for (const { facts } of [older, newer]) input.log(`looking into ${nameOf(facts.key)}`);
+    const stored = firstSource.repository === undefined ? secondSource : firstSource;
+    const contents = await opener.openPair(older, newer, contentsOf).catch(ifUnloadable(stored, input));
     const compared = {
       from: older.facts.key,
       to: newer.facts.key,
-      ...compareContents(...(await opener.openPair(older, newer, contentsOf))),
+      ...compareContents(...contents),
     };
     return withNotesOf(opener, { data: { compared }, text: describeCompared(compared) });
   },
@@ -96,7 +99,8 @@ async function againstLive(input: CommandInput): Promise<CommandResult> {
   if (isFile(LIVE)) input.log(note(`${LIVE} means the running servers: for the file, write ./${LIVE}`));
   using live = await liveSourceOf(input);
   await using source = await openSource(input);
-  return await compareWithLive(input, await backupIn(source, input.signal), live);
+  const backup = await backupIn(source, input.signal);
+  return await compareWithLive(input, backup, live).catch(ifUnloadable(source, input));
 }
 
 async function backupIn(source: BackupSource, signal: AbortSignal): Promise<BackupToOpen> {

@@ -26,6 +26,7 @@ import {
   type CommandInput,
   type CommandResult,
 } from '../command.ts';
+import { ifUnloadable } from '../with-backup.ts';
 
 /** `recover`: gets a secret or a folder out of a backup. */
 export const recoverCommand: Command = {
@@ -218,7 +219,7 @@ async function searchSource(input: CommandInput, opener: BackupOpener, path: str
   };
   const search = { backups, withBackup, findReplaced, findRolledBack, isNamed, log };
   const version = typeof secretVersion === 'string' ? Number(secretVersion) : undefined;
-  return await (options.recursive === true
-    ? searchFolder(search, path)
-    : searchSecret(search, path, version));
+  const found: Promise<Found> =
+    options.recursive === true ? searchFolder(search, path) : searchSecret(search, path, version);
+  return await found.catch(ifUnloadable(source, input));
 }

@@ -10,6 +10,7 @@ import type { Rehearsal } from '../../inspect/examine-sandbox.ts';
 import { markRehearsed, verifyOlder } from '../../operations/verify/older.ts';
 import { sealSettings } from '../../config/sandbox.ts';
 import { about, nameOf } from '../../../archive/backup-names.ts';
+import { isUnloadable } from '../../../sandbox/unloadable.ts';
 import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
 import { isForeignKey } from '../../../archive/keys.ts';
 import { rehearse, type RehearsalResult } from '../../operations/rehearse/rehearse.ts';
@@ -26,6 +27,7 @@ import {
   type CommandInput,
 } from '../command.ts';
 import { sandboxSettingsFor } from '../sandbox-settings.ts';
+import { withNextOlder } from '../with-backup.ts';
 
 /** `rehearse`: shows that a backup can be restored, and how long that takes. */
 export const rehearseCommand: Command = {
@@ -34,7 +36,7 @@ export const rehearseCommand: Command = {
   summary: 'restore a backup into a sandbox (an OpenBao without a network), and check its data',
   details:
     'The sandbox runs on this machine for as long as the command does. It cannot reach anything, so the leases and passwords of the ' +
-    'live cluster stay as they are. If the newest backup is damaged, the command fails, and tries up to two older ones. ' +
+    'live cluster stay as they are. If the newest backup is damaged or does not load, the command fails, and tries up to two older ones. ' +
     'After the latest backup has passed, one older backup is verified too, and the command fails if that is damaged.',
   argument: BACKUP_ARGUMENT,
   settings: [
@@ -89,7 +91,7 @@ export const rehearseCommand: Command = {
 };
 
 /** Without a backup there is only a failure. */
-type Tried = Pick<RehearsalResult, 'failure'> & {
+type Tried = Pick<RehearsalResult, 'failure' | 'gaveUpAt'> & {
   readonly rehearsal: RehearsalResult['rehearsal'] | undefined;
 };
 
@@ -118,7 +120,10 @@ function judgeSealed(tried: Tried, { settings, env }: CommandInput): Tried {
   return { rehearsal, failure: new Failure('rehearsal-failed', message, { hint: needed }) };
 }
 
-/** Follows a rehearsal: marks the backups that it found damaged or, if the latest has passed, verifies an older one. */
+/**
+ * Follows a rehearsal: marks the backups that it found damaged, and names the next to try if none has loaded. If the latest has passed, it
+ * verifies an older one.
+ */
 async function withOlder(
   tried: Tried,
   { repository, selector }: BackupSource,
@@ -127,6 +132,10 @@ async function withOlder(
   const { rehearsal } = tried;
   if (repository === undefined || rehearsal === undefined) return tried;
   await markRehearsed(repository, rehearsal.damaged ?? [], input);
+  if (tried.failure !== undefined && tried.gaveUpAt !== undefined && isUnloadable(tried.failure)) {
+    const source = { repository, selector };
+    return { rehearsal, failure: await withNextOlder(tried.failure, tried.gaveUpAt, source, input) };
+  }
   if (tried.failure !== undefined || selector.wanted !== LATEST || selector.before !== undefined)
     return tried;
   const turn = { rehearsed: rehearsal.key, previous: input.settings.verifiedLast, now: input.now() };

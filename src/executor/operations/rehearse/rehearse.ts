@@ -1,6 +1,7 @@
 import { programName } from '../../../api/product.ts';
 import { asFailure, describeFailure, Failure } from '../../../base/failure.ts';
 import type { Sandbox } from '../../../sandbox/sandbox.ts';
+import { isUnloadable } from '../../../sandbox/unloadable.ts';
 import { requireFacts, type BackupFacts } from '../../../archive/facts.ts';
 import { requireChecksumKey } from '../../inspect/checksum-key.ts';
 import { examineSandbox, type Rehearsal } from '../../inspect/examine-sandbox.ts';
@@ -17,7 +18,7 @@ export type { Rehearsal };
 /** What a rehearsal works with. */
 export interface RehearsalInput {
   readonly reader: SnapshotReader;
-  /** The newest backup first: an older one is used only if the one before it is damaged. */
+  /** The newest backup first: an older one is used only if the one before it is damaged, or does not load. */
   readonly backups: AsyncIterable<SandboxCandidate>;
   readonly settingsFor: SettingsFor<SandboxSettings>;
   /** Path of a secret that has to be there. */
@@ -35,6 +36,8 @@ export interface RehearsalResult {
   readonly rehearsal: Rehearsal;
   /** Why the newest backup cannot be restored. */
   readonly failure?: Failure | undefined;
+  /** Key of the oldest backup that was tried, if none has passed. */
+  readonly gaveUpAt?: string | undefined;
 }
 
 /** Backups that are tried before the rehearsal gives up, and damaged ones that its report names. */
@@ -42,38 +45,59 @@ const TRIES = 3;
 
 /** Restores the newest backup into a sandbox without a network, and checks it. If it is unusable, that is a failure, and older ones are tried. */
 export async function rehearse(input: RehearsalInput): Promise<RehearsalResult> {
-  const damaged: { readonly key: string; readonly failure: Failure }[] = [];
-  let last: RehearsalResult | undefined;
-  let tries = 0;
+  const unusable: Unusable[] = [];
+  const tried: RehearsalResult[] = [];
   for await (const { manifest, skipped } of input.backups) {
-    damaged.push(...skipped);
+    unusable.push(...skipped);
     for (const { failure } of skipped) input.log(describeFailure(failure));
-    last = await tryBackup(input, manifest);
-    const { failure } = last;
-    if (failure === undefined || !isDamage(failure)) break;
-    damaged.push({ key: manifest.key, failure });
+    const result = await tryBackup(input, manifest);
+    tried.push(result);
+    const { failure } = result;
+    if (failure === undefined || !(isDamage(failure) || isUnloadable(failure))) break;
+    unusable.push({ key: manifest.key, failure });
     input.log(describeFailure(failure));
-    tries += 1;
-    if (tries === TRIES) break;
+    if (tried.length === TRIES) break;
   }
-  if (last === undefined) throw new Failure('object-missing', `there is no backup in ${input.reader.url}`);
-  const [newest] = damaged;
+  const [first, last] = [tried[0], tried.at(-1)];
+  if (first === undefined || last === undefined)
+    throw new Failure('object-missing', `there is no backup in ${input.reader.url}`);
+  return resultOf(first, last, unusable);
+}
+
+/** A backup that is damaged, or does not load. */
+interface Unusable {
+  readonly key: string;
+  readonly failure: Failure;
+}
+
+/** The result of a run, from those of the first and the last backup that it has tried. */
+function resultOf(
+  first: RehearsalResult,
+  last: RehearsalResult,
+  unusable: readonly Unusable[],
+): RehearsalResult {
+  const [newest] = unusable;
   if (newest === undefined) return last;
   const failure = withKey(newest.key, newest.failure);
+  const damaged = unusable.flatMap((each) => (isUnloadable(each.failure) ? [] : each.key)).slice(0, TRIES);
   return {
-    rehearsal: { ...last.rehearsal, damaged: damaged.slice(0, TRIES).map(({ key }) => key) },
-    failure: last.failure === undefined ? offerOlderBackup(failure, last.rehearsal) : failure,
+    // A backup that does not load is not reported as damaged, so only its own result can show that it has failed.
+    rehearsal: isUnloadable(failure) ? first.rehearsal : { ...last.rehearsal, damaged },
+    ...(last.failure === undefined
+      ? { failure: offerOlderBackup(failure, last.rehearsal) }
+      : { failure, gaveUpAt: last.rehearsal.key }),
   };
 }
 
 /** Adds the older backup that passed to the failure of the newest. */
 function offerOlderBackup(failure: Failure, { key, level }: Rehearsal): Failure {
   const older = nameToRestore(key);
-  return failure.with({
-    message: words`${failure.words}; the older backup ${older} reached level ${level}`,
-    cause: failure,
-    hint: sentences(words`Make a new backup. Until then, restore ${older}.`, failure.hintWords),
-  });
+  // A new backup of the same data would not load either.
+  const hint = isUnloadable(failure)
+    ? sentences(failure.hintWords, words`The newest backup that opens is ${older}.`)
+    : sentences(words`Make a new backup. Until then, restore ${older}.`, failure.hintWords);
+  const message = words`${failure.words}; the older backup ${older} reached level ${level}`;
+  return failure.with({ message, cause: failure, hint });
 }
 
 type Level = Rehearsal['level'];
@@ -107,7 +131,9 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
     found = { program, ...(rootKeyId !== sealKeyId && { rootSealKeyId: rootKeyId }) };
     found = {
       ...found,
-      ...(await examineSandbox(sandbox, { manifest, program, secret, namespace, signal })),
+      ...(await examineSandbox(sandbox, { manifest, program, secret, namespace, signal }).catch(
+        sandbox.quoteLog,
+      )),
     };
     found = addMigrationGap(found, used);
   } catch (error) {

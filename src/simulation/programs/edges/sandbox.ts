@@ -10,5 +10,6 @@ export async function openSandbox(input: SandboxInput): Promise<Sandbox> {
   input.onStage('verified');
   input.onStage('accepted');
   const ofEarlierReleases = { auditDevices: () => Promise.resolve([]) };
-  return { archive, ...(await serve(snapshot, input)), plugins: [], ...ofEarlierReleases };
+  const quoteLog = (error: unknown) => Promise.reject(error as Error);
+  return { archive, ...(await serve(snapshot, input)), plugins: [], quoteLog, ...ofEarlierReleases };
 }
