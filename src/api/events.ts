@@ -19,6 +19,7 @@ export const EVENTS: Reasons = {
   RestoreUnknown: 'A restore ended, and the message names what to check.',
   SelfInitCompleted: 'The operator corrected something in `selfInit`.',
   SelfInitIgnored: '`selfInit` was changed after the initialization.',
+  ServersLeftOut: 'A restore does not wait for external servers that are no members of their cluster.',
   SetUpFailed: 'OpenBao rejected a request of `selfInit`.',
   TokenIssuerKept: 'After a restore, the operator could not check or change the JWT logins.',
   TokenIssuerUpdated: 'After a restore, a JWT login trusts this Kubernetes cluster instead of the old one.',

@@ -33,6 +33,8 @@ function diagnose(
 ): { readonly code: FailureCode } & FailureDetails {
   const standbys = states.filter(({ role }) => role === 'standby');
   if (standbys.length > 0) return { code: 'no-leader', hint: whereToLook(given, standbys) };
+  if (states.length > 0 && states.every(({ isRemoved }) => isRemoved))
+    return { code: 'server-sealed', hint: words`Give the addresses of the members (${flag('address')}).` };
   if (states.some(({ role }) => role === 'sealed')) {
     return {
       code: 'server-sealed',

@@ -60,18 +60,29 @@ export const healthSchema = z
     cluster_name: labelSchema.optional(),
     /** Only Vault reports whether it is that edition, from 1.16 on. */
     enterprise: z.boolean().optional(),
+    /** Only Vault reports it, from 1.19 on. Such a server is sealed, and cannot be unsealed. */
+    removed_from_cluster: z.boolean().optional().catch(undefined),
   })
   .refine(({ initialized, sealed }) => initialized || sealed) // One that is not initialized reports being sealed.
-  .transform(({ cluster_id: clusterId, cluster_name: clusterName, enterprise, ...health }) => ({
-    ...health,
-    // The first release of OpenBao was 2.0, and it cannot hide its version.
-    product:
-      enterprise === undefined && !/^([01]\.|$)/.test(health.version)
-        ? ('openbao' as const)
-        : ('vault' as const),
-    ...(clusterId !== undefined && { clusterId }),
-    ...(clusterName !== undefined && { clusterName }),
-  }));
+  .transform(
+    ({
+      cluster_id: clusterId,
+      cluster_name: clusterName,
+      enterprise,
+      removed_from_cluster: isRemoved,
+      ...health
+    }) => ({
+      ...health,
+      ...(isRemoved === true && { isRemoved }),
+      // The first release of OpenBao was 2.0, and it cannot hide its version.
+      product:
+        enterprise === undefined && !/^([01]\.|$)/.test(health.version)
+          ? ('openbao' as const)
+          : ('vault' as const),
+      ...(clusterId !== undefined && { clusterId }),
+      ...(clusterName !== undefined && { clusterName }),
+    }),
+  );
 
 /** A server's `sys/health`. A sealed one reports neither id nor name of its cluster. */
 export type Health = Readonly<z.output<typeof healthSchema>>;

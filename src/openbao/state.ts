@@ -18,6 +18,8 @@ export interface ServerState {
   readonly appliedIndex?: number;
   /** Only of a sealed one, and undefined if it does not report it. */
   readonly seal?: SealStatus | undefined;
+  /** Only of a sealed one that reports being no member any more. */
+  readonly isRemoved?: boolean;
   /** Why nothing is known. */
   readonly failure?: Failure;
 }
@@ -26,7 +28,8 @@ export interface ServerState {
 export async function readState(node: OpenBaoNode, signal: AbortSignal): Promise<ServerState> {
   const { address } = node;
   try {
-    const { initialized, sealed, clusterId, product, version } = await node.health(signal);
+    const { initialized, sealed, isRemoved, clusterId, product, version } = await node.health(signal);
+    if (isRemoved) return { address, role: 'sealed', description: 'was removed from the cluster', isRemoved };
     if (!initialized) return { address, role: 'uninitialized', description: 'is not initialized' };
     if (sealed) {
       const seal = await node.sealStatus(signal).catch(() => undefined);

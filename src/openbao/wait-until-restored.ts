@@ -4,6 +4,7 @@ import { formatDuration } from '../base/units.ts';
 import type { Words } from '../base/words.ts';
 import { readLagging } from './replication.ts';
 import { withNodes } from './leader.ts';
+import { membersAmong } from './membership.ts';
 import type { ClusterAccess } from './node.ts';
 import type { PostedSnapshot } from './restore.ts';
 import { hasStandbyReads, readState, type ServerState } from './state.ts';
@@ -19,6 +20,8 @@ export interface RestoreWait {
   readonly progress?: (line: string) => void;
   /** What a person has to do before the servers can come back, if that is known. It has a restart. */
   readonly steps?: Words | undefined;
+  /** Addresses of servers that are known to be no members. One that reports that itself is left out too. */
+  readonly notMembers?: readonly string[] | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -46,7 +49,7 @@ const POLL_INTERVAL = 500;
 const APPLY_STARTED = 10_000;
 
 /**
- * Waits until the snapshot is applied and every given server is back: all unsealed, one active, the others its standbys,
+ * Waits until the snapshot is applied and every given member is back: all unsealed, one active, the others its standbys,
  * with the same cluster id and caught up.
  * @throws {Failure} `restore-dropped` when all are well and have the data of before; else `restore-unsettled`, with what
  *   each server last reported
@@ -67,7 +70,7 @@ export async function waitUntilRestored(
     log(states);
     states.filter(({ role }) => role === 'sealed').forEach(({ address }) => wereSealed.add(address));
     const missing =
-      whatIsMissing(states) ?? dataProblem(markerState, hasBegun) ?? (await findLagging(cluster, signal));
+      whatIsMissing(states) ?? dataProblem(markerState, hasBegun) ?? (await findLagging(cluster, options));
     if (missing === undefined) return settled(states, markerState === 'gone', wereSealed);
     // From then on a server that took the snapshot is silent or has other data, unless it crashed.
     if ((missing === OLD_DATA && hasBegun) || elapsed > timeout) {
@@ -120,13 +123,12 @@ function dataProblem(markerState: MarkerState | undefined, hasBegun: boolean): s
 function observe(
   cluster: ClusterAccess,
   marker: RestoreMarker | undefined,
-  { steps, signal }: RestoreWait,
+  { steps, notMembers, signal }: RestoreWait,
 ): Promise<{ states: ServerState[]; markerState: MarkerState | undefined }> {
   return withNodes(cluster, async (nodes) => {
-    const states = (await Promise.all(nodes.map((node) => readState(node, signal)))).map((state) =>
-      withCommand(state, steps !== undefined),
-    );
-    const leader = nodes[states.findIndex(({ role }) => role === 'active')];
+    const all = await Promise.all(nodes.map((node) => readState(node, signal)));
+    const states = membersAmong(all, notMembers).map((state) => withCommand(state, steps !== undefined));
+    const leader = nodes[all.findIndex(({ role }) => role === 'active')];
     if (marker === undefined) return { states, markerState: undefined };
     return { states, markerState: leader ? await readMarker(marker, leader, signal) : 'silent' };
   });
@@ -161,8 +163,11 @@ export function whatIsMissing(states: readonly ServerState[]): string | undefine
 }
 
 /** A standby that has not got the snapshot yet is well, and few entries behind: it lacks all of the new data. */
-async function findLagging(cluster: ClusterAccess, signal: AbortSignal): Promise<string | undefined> {
-  const [behind] = await readLagging(cluster, signal);
+async function findLagging(
+  cluster: ClusterAccess,
+  { notMembers, signal }: RestoreWait,
+): Promise<string | undefined> {
+  const [behind] = membersAmong(await readLagging(cluster, signal), notMembers);
   return behind && `${behind.address} is not up to date`;
 }
 
@@ -195,5 +200,8 @@ function nextStep(states: readonly ServerState[], missing: string): string {
   if (states.every(({ role }) => role === 'standby')) {
     return "Check the servers' logs. A common cause: the audit devices in their configuration differ from those in the snapshot.";
   }
-  return 'Check the log of each server that is not back, and restart it if it is stuck.';
+  return (
+    'Check the log of each server that is not back, and restart it if it is stuck. ' +
+    'One that bao operator raft list-peers does not show is no member, and never gets the data: remove its address.'
+  );
 }

@@ -1,20 +1,24 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { Pod, Secret } from '../../kube/kinds.ts';
 import type { OpenBaoFixture } from '../testing/openbao-fixture.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 import type { RestoreContext } from './context.ts';
 import { EXTERNAL } from './external.ts';
 import { aContext } from './testing/restores.ts';
+import { ensureToken, readToken } from './token.ts';
 
 const SERVERS = ['bao-0', 'bao-1', 'bao-2'];
 const RESTORED = '2026-12-18T10:00:00Z';
 
 /** A restore that waits for external servers, and their pods with the time when each has started. */
-function setUp(pods: Readonly<Record<string, string>>): { ctx: RestoreContext; openbao: OpenBaoFixture } {
+function setUp(
+  pods: Readonly<Record<string, string>>,
+  policy = 'default',
+): { ctx: RestoreContext; openbao: OpenBaoFixture } {
   const kube = new OperatorFixture();
   const { openbao } = kube;
   openbao.serve(SERVERS, { foreign: true });
-  openbao.putToken('s.user', 'auth/userpass/login', 'default');
+  openbao.putToken('s.user', 'auth/userpass/login', policy);
   for (const [name, startedAt] of Object.entries(pods))
     kube.put(Pod, {
       metadata: { name },
@@ -92,4 +96,24 @@ test('servers that need a restart and a migration are told so, with the command 
   expect(userTask).toMatch(
     /\(1\) Restart each server.*\(2\) .*unseal keys of the backup.* bao-1 .* bao operator unseal -migrate$/,
   );
+});
+
+test('a server that was removed is named, and is neither waited for nor restarted, but a sealed member is', async () => {
+  const { ctx, openbao } = setUp({ 'bao-2': '2026-12-18T09:00:00Z' }, 'root');
+  const record = jest.spyOn(ctx.operator.events, 'record');
+  const snapshot = openbao.request('GET', 'sys/storage/raft/snapshot').body as Buffer;
+  openbao.request('POST', 'sys/storage/raft/remove-peer', { server_id: 'bao-2' });
+  openbao.request('POST', 'sys/policies/acl/later', { policy: 'path "a" { capabilities = ["read"] }' });
+  await ensureToken(ctx);
+  expect(record.mock.calls.map(([, event]) => event)).toMatchObject([
+    { reason: 'ServersLeftOut', note: expect.stringContaining(openbao.server('bao-2').address) },
+  ]);
+
+  await openbao.restore(snapshot);
+  const marker = await readToken(ctx);
+  expect(await EXTERNAL.observe(ctx, marker)).toMatchObject({ isVerified: true, userTask: undefined });
+  openbao.seal('bao-1', 'bao-2');
+  await expect(EXTERNAL.observe(ctx, marker)).rejects.toThrow('1 of 2 servers are not back');
+  const { userTask } = await EXTERNAL.observeFailure(ctx, new Error('not back'), marker);
+  expect(userTask).toMatch(/^1 of 2 servers are sealed.*bao-1/);
 });

@@ -4,12 +4,13 @@ import { Secret, type Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { withLeader } from '../../openbao/leader.ts';
+import { findAbsentees, membersAmong, readMembers } from '../../openbao/membership.ts';
 import type { OpenBaoNode } from '../../openbao/node.ts';
 import { eraseMarker, leaveMarker } from '../../openbao/restore-marker.ts';
 import { hasStandbyReads, type ServerState } from '../../openbao/state.ts';
 import { commandOf, describeSteps } from '../../archive/describe-fit.ts';
 import { serverSideOf } from '../../archive/fit.ts';
-import { phaseStart, type RestoreReadContext } from './context.ts';
+import { phaseStart, type RestoreContext, type RestoreReadContext } from './context.ts';
 import { isReplaced, type Servers } from './members.ts';
 
 /**
@@ -39,7 +40,11 @@ export const EXTERNAL: Servers = {
 
   mark: async (ctx) => {
     const token = await readLogin(ctx);
-    return atLeader(ctx, (leader) => leaveMarker(leader, token, ctx.signal));
+    return atLeader(ctx, async (leader) => {
+      const notMembers = await findNotMembers(ctx, leader, token);
+      const marker = await leaveMarker(leader, token, ctx.signal);
+      return marker && { ...marker, notMembers };
+    });
   },
   // The token belongs to the user, so delete only the marker.
   unmark: (ctx, marker) => atLeader(ctx, (leader) => eraseMarker(marker, leader, ctx.signal)),
@@ -57,18 +62,33 @@ export const EXTERNAL: Servers = {
       isVerified,
       hasAccess: true,
       external: { product: ctx.cluster.status?.product },
-      userTask: restartTask(ctx, await ctx.openbao.readStates()),
+      userTask: restartTask(ctx, membersAmong(await ctx.openbao.readStates(), marker?.notMembers)),
     };
   },
 
-  observeFailure: async (ctx, error) => {
+  observeFailure: async (ctx, error, marker) => {
     const failure = asFailure(error);
     if (failure.code === 'restore-dropped') return { failure };
-    const states = await ctx.openbao.readStates().catch(() => []);
+    const states = membersAmong(await ctx.openbao.readStates().catch(() => []), marker?.notMembers);
     const task = stepsTask(ctx, states) ?? unsealTask(ctx, states);
     return { failure, userTask: task ?? failure.message, isTaskUnknown: task === undefined };
   },
 };
+
+/** Finds the servers that the restore does not wait for, and names them in an event. */
+async function findNotMembers(
+  { operator, openbao, restore, signal }: RestoreContext,
+  leader: OpenBaoNode,
+  token: string,
+): Promise<readonly string[]> {
+  const members = () => readMembers(leader, token, signal);
+  const { notMembers } = await findAbsentees(await openbao.access(), leader.address, members, signal);
+  if (notMembers.length > 0) {
+    const note = `not members of the cluster, and not waited for: ${notMembers.join(', ')}. Remove them from spec.external.addresses`;
+    operator.events.record(restore, { type: 'Warning', reason: 'ServersLeftOut', action: 'Restore', note });
+  }
+  return notMembers;
+}
 
 /** The token that the user has given to the restore. */
 async function readLogin({ operator, names, wanted, signal }: RestoreReadContext): Promise<string> {

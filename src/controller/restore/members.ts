@@ -12,6 +12,12 @@ import { timeInPhase, type RestoreContext, type RestoreReadContext } from './con
 import type { Observed } from './observed.ts';
 import { mayBeSplit, memberThatCannotLead, nextRestart, outdatedMember, sealedMember } from './restarts.ts';
 
+/** What the operator has noted just before a restore. The user's token may be gone with the old data, so it cannot ask again. */
+export interface Marked extends RestoreMarker {
+  /** Addresses of external servers that are no members of their cluster. */
+  readonly notMembers?: readonly string[];
+}
+
 /** What differs between a restore into the operator's own members and one into external servers. */
 export interface Servers {
   /** Whether the operator creates the restore's login. Otherwise the restore names one, and backups use their own. */
@@ -21,7 +27,7 @@ export interface Servers {
   /** @throws {Failure} `config` if the restore lacks a login that it needs */
   readonly requireLogin: (ctx: RestoreReadContext) => void;
   /** Writes a marker that disappears when the data is replaced; undefined if the login may not. */
-  readonly mark: (ctx: RestoreContext) => Promise<RestoreMarker | undefined>;
+  readonly mark: (ctx: RestoreContext) => Promise<Marked | undefined>;
   /** Undoes {@link mark}. */
   readonly unmark: (ctx: RestoreContext, marker: RestoreMarker) => Promise<void>;
   /** What decides whether a backup fits them. */
@@ -31,14 +37,12 @@ export interface Servers {
   /** What the running restore Job would wait for in vain. */
   readonly observeWhileRestoring: (ctx: RestoreReadContext) => Partial<Observed>;
   /** Whether all servers serve the restored data, and what is left to do. */
-  readonly observe: (
-    ctx: RestoreReadContext,
-    marker: RestoreMarker | undefined,
-  ) => Promise<Partial<Observed>>;
+  readonly observe: (ctx: RestoreReadContext, marker: Marked | undefined) => Promise<Partial<Observed>>;
   /** The observations after {@link observe} or a later act has failed. */
   readonly observeFailure: (
     ctx: RestoreReadContext,
     error: unknown,
+    marker?: Marked,
   ) => Partial<Observed> | Promise<Partial<Observed>>;
 }
 
@@ -82,11 +86,8 @@ export const MEMBERS: Servers = {
  * Whether it is verified that the data was replaced on all servers.
  * @throws {Failure} while a server is not serving, or still has the old data
  */
-export async function isReplaced(
-  ctx: RestoreReadContext,
-  marker: RestoreMarker | undefined,
-): Promise<boolean> {
-  const wait = { timeout: 0, waited: timeInPhase(ctx), signal: ctx.signal };
+export async function isReplaced(ctx: RestoreReadContext, marker: Marked | undefined): Promise<boolean> {
+  const wait = { timeout: 0, waited: timeInPhase(ctx), notMembers: marker?.notMembers, signal: ctx.signal };
   return (await waitUntilRestored(await ctx.openbao.access(), { marker }, wait)).verified;
 }
 

@@ -11,6 +11,7 @@ import { auditAfterCheck, auditAfterReading, auditWaitOf } from './audit.ts';
 import { requireOriginal } from './binding.ts';
 import { requireOwned, timeInPhase, type RestoreReadContext } from './context.ts';
 import { jobName } from './jobs.ts';
+import type { Marked } from './members.ts';
 import type { ObservedJob, Purpose, Observed } from './observed.ts';
 import { isOver, phaseOf } from './phases.ts';
 import { retiredKeyObstacle, rotationObstacle } from './seal-key.ts';
@@ -169,10 +170,12 @@ async function describeJob(
 /** Whether all servers serve the restored data, and what is left to do. */
 async function observeServers(ctx: RestoreReadContext): Promise<Partial<Observed>> {
   const servers = serversOf(ctx);
+  let marker: Marked | undefined;
   try {
-    return await servers.observe(ctx, await readToken(ctx));
+    marker = await readToken(ctx);
+    return await servers.observe(ctx, marker);
   } catch (error) {
     ctx.signal.throwIfAborted();
-    return servers.observeFailure(ctx, error);
+    return servers.observeFailure(ctx, error, marker);
   }
 }

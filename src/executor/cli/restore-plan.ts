@@ -5,6 +5,7 @@ import { toleratedWarning } from '../../archive/archive.ts';
 import { joinWords, note, warning, type Words } from '../../base/words.ts';
 import { hasStore } from '../config/repository.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../operations/check/root-key.ts';
+import { absenteeWarnings } from '../operations/restore/absentees.ts';
 import { cloneWarning, describePlan, type RestorePlan } from '../operations/restore/plan.ts';
 import {
   planRestore,
@@ -50,12 +51,13 @@ export function logLines({ settings }: CommandInput, prepared: Prepared): Words[
   ];
 }
 
-/** What is doubtful about the backup of a plan. */
+/** What is doubtful about the backup and the servers of a plan. */
 export function warningsOf(plan: RestorePlan, { cluster }: RestoreInput): Words[] {
   const warnings = [
     toleratedWarning(plan.archive),
     rootKeyWarning(plan.archive),
     cloneWarning(plan, cluster.addresses),
+    ...absenteeWarnings(plan.absentees),
   ];
   return warnings.filter((each) => each !== undefined).map(warning);
 }
@@ -90,6 +92,7 @@ export async function dryRun(input: CommandInput, restore: RestoreInput): Promis
       keys,
       keysTried: trial.opened !== undefined,
       steps: plan.steps.kinds,
+      notMembers: plan.absentees.notMembers,
       auditDevices: trial.opened?.auditDevices,
       ...preview.data,
     },

@@ -19,7 +19,7 @@ const WITHOUT_KEYS =
 
 /** The result of a restore whose servers are back. */
 export function restoredResult(
-  { backup: { key }, archive, keys, steps }: RestorePlan,
+  { backup: { key }, archive, keys, steps, absentees }: RestorePlan,
   cluster: RestoredCluster,
   { preRestoreBackup, undo, keysTried }: Besides,
 ): CommandResult {
@@ -36,7 +36,7 @@ export function restoredResult(
     preRestoreBackup,
   };
   return {
-    data: { restored, keys, keysTried, steps: steps.kinds },
+    data: { restored, keys, keysTried, steps: steps.kinds, notMembers: absentees.notMembers },
     text: joinWords(
       [
         words`${toned('good', 'Restored:')} ${key}`,

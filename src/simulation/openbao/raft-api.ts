@@ -29,7 +29,11 @@ export function raftRoutes(raft: Raft, leader: Server): Route[] {
   };
   const readAutopilot = (): Response => {
     const isHealthy = (server?: Server): boolean => server?.leader === leader && server.replica !== undefined;
-    const servers = peers.map(({ id, host }) => [id, { healthy: isHealthy(raft.at(host)) }] as const);
+    const servers = peers.map(({ id, host }) => {
+      const healthy = isHealthy(raft.at(host));
+      // A real leader keeps the last index of a silent peer, which is at most the one at which it fell silent.
+      return [id, { address: `${host}:8201`, healthy, last_index: healthy ? index : 0 }] as const;
+    });
     return found({ servers: Object.fromEntries(servers) });
   };
   const removePeer = ({ body }: Call): Response => {

@@ -48,7 +48,7 @@ export const restoreCommand: Command = {
   summary: 'replace the data of an OpenBao cluster with a backup',
   details:
     'The backup is verified before any of it is sent. On a terminal the command shows what is lost, asks, and backs up the ' +
-    'current data first. Give the addresses of all servers: it waits for each, and names the standbys that you have to restart. ' +
+    'current data first. Give the addresses of all servers: it waits for each member, and names the standbys that you have to restart. ' +
     'Afterwards tokens, policies and keys are those of the backup. With --unseal-keys-file or --seal-file, nothing is sent unless those open it.',
   argument: BACKUP_ARGUMENT,
   settings: [

@@ -7,6 +7,7 @@ import type { BackupFacts } from '../../../archive/facts.ts';
 import type { Misfit } from '../../../archive/fit.ts';
 import { isOfOperator } from '../../../history/backup.ts';
 import { isFromElsewhere } from '../../../history/addresses.ts';
+import type { Absentees } from '../../../openbao/membership.ts';
 import type { SelectedBackup } from '../../repository/select.ts';
 import { words, flag, joinWords, paragraph, type Words } from '../../../base/words.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
@@ -26,6 +27,7 @@ export interface RestorePlan {
   /** The misfits that `--force` waives, and in words all that it gives up. */
   readonly waived: { readonly kinds: readonly Misfit[]; readonly lines: readonly string[] };
   readonly keys: KeyChanges;
+  readonly absentees: Absentees;
   /** What a person has to do on each server afterwards, and in words the same with the steps for the keys. */
   readonly steps: { readonly kinds: readonly RestoreStep[]; readonly lines: readonly string[] };
   readonly backup: SelectedBackup;

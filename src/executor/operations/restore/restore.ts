@@ -34,6 +34,7 @@ import type { SelectedBackup } from '../../repository/select.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 import { hasSealableNamespaces, keyChangesOf, wasRekeyed } from '../../inspect/key-changes.ts';
 import type { CoreEntries } from '../../inspect/snapshot-facts.ts';
+import { readAbsentees } from './absentees.ts';
 import { readLiveKeys, type LiveKeysInput } from './keys.ts';
 import { listSteps, type RestorePlan, type RestoreTarget } from './plan.ts';
 import { words, flag, byPlace, warning, type Words } from '../../../base/words.ts';
@@ -68,7 +69,7 @@ export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
   const { repository, backup, signal, log } = input;
   // Verifying a large backup takes minutes, so check the server first.
   const { leader, target, servers } = await findTarget(input);
-  leader.close();
+  const absentees = await readAbsentees(input, leader).finally(() => leader.close());
   const ofBackup = { ...input.side, entries: input.stored };
   const { entries, notCompared } = await readLiveKeys(input, { backup: ofBackup, live: servers });
   const live = { ...servers, entries };
@@ -91,6 +92,7 @@ export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
     target,
     waived: { kinds: fit.waived, lines: input.force ? describeWaived(fit.waived, subject) : [] },
     keys,
+    absentees,
     steps: { kinds: fit.steps, lines },
     backup,
     facts: input.facts,
@@ -173,7 +175,14 @@ async function replaceData(input: RestoreInput, plan: RestorePlan): Promise<Rest
     const steps = needsUnsealing(kinds) ? listSteps(lines) : undefined;
     if (steps !== undefined) log(warning(steps));
     log('waiting for every server to be unsealed and to have the data');
-    return waitUntilRestored(input.cluster, posted, { timeout: input.timeout, progress: log, steps, signal });
+    const { notMembers } = plan.absentees;
+    return waitUntilRestored(input.cluster, posted, {
+      timeout: input.timeout,
+      progress: log,
+      steps,
+      notMembers,
+      signal,
+    });
   };
   return input.onAccepted?.(wait) ?? wait();
 }
