@@ -172,7 +172,7 @@ describe.each<[ServerProgram, string, number]>([
       port: port + 10,
       program,
       shares: [2, 3],
-      seal: program === 'bao' ? staticSeal('1') : await transitSeal(),
+      seal: program === 'bao' ? staticSeal('1') : await transitSeal(program),
     });
     await backUp(server);
     const changes = async () => (await dryRun(server)).keys?.changes;
@@ -200,11 +200,41 @@ describe.each<[ServerProgram, string, number]>([
   });
 });
 
-/** Vault has no static seal. This server ends with the machine. */
-async function transitSeal(): Promise<string> {
-  const keeper = await start({ port: 8400 });
-  await keeper.shell('bao secrets enable transit; bao write -f transit/keys/seal');
-  return `seal "transit" { address = "${keeper.address}", token = "${keeper.token}", key_name = "seal", mount_path = "transit/" }`;
+test('RST-2: a backup from before a migration between two transit keys comes back by the printed steps', async () => {
+  const [earlier, later] = [await transitSeal('earlier'), await transitSeal('later')];
+  await using server = await start({ port: 8410, seal: earlier });
+  const migrate = async (): Promise<void> => {
+    await server.restart(`${later}\n${earlier.replace('}', ', disabled = "true" }')}`);
+    await server.enter('bao operator unseal -migrate', server.keys);
+    await readSecret(server);
+    await server.restart(later);
+  };
+  await backUp(server);
+  await migrate();
+  expect(await readSecret(server)).toBe('new');
+
+  expect(await server.execute('restore', ...storeOf(server))).toMatchObject({
+    exitCode: 41,
+    output: expect.stringContaining('If the servers were migrated from that seal, add --force'),
+  });
+  const { exitCode, output } = await server.execute('restore', ...storeOf(server), '--force');
+  expect(exitCode).toBe(0);
+  expect(output).toMatch(
+    /Restored:[^]*need the seal key of the backup.*may not be theirs[^]*1\. Restart[^]*If a server stays sealed, add the stanza/,
+  );
+  await server.restart(later);
+  expect(await server.shell('bao status || true')).toMatch(/Sealed +true/);
+  await migrate();
+  expect(await readSecret(server)).toBe('old');
+});
+
+let keeper: Promise<OwnServer> | undefined;
+
+/** A seal with a new key. Its server ends with the machine. */
+async function transitSeal(key: string): Promise<string> {
+  const server = await (keeper ??= start({ port: 8400 }));
+  await server.shell(`bao secrets enable -path=${key} transit; bao write -f ${key}/keys/seal`);
+  return `seal "transit" { address = "${server.address}", token = "${server.token}", key_name = "seal", mount_path = "${key}/" }`;
 }
 
 /** Under an automatic seal, a rekey of Vault replaces only the root key. */
