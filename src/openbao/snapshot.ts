@@ -12,7 +12,8 @@ import type { SnapshotConnection, StreamedResponse } from './snapshot-connection
 
 export { DEFAULT_SNAPSHOT_LIMITS, type SnapshotLimits } from './limits.ts';
 
-const PATH = 'sys/storage/raft/snapshot';
+/** Where a snapshot is read. A token that may read it can read all data. */
+export const SNAPSHOT_PATH = 'sys/storage/raft/snapshot';
 
 /** A snapshot on its way. */
 export interface SnapshotStream {
@@ -63,7 +64,7 @@ export async function readSnapshot(
   try {
     connection = await connectForSnapshot(server, stop, standby?.role);
     const opened = connection;
-    const response = await withinQuota(() => opened.get(PATH, { 'x-vault-token': token }), stop);
+    const response = await withinQuota(() => opened.get(SNAPSHOT_PATH, { 'x-vault-token': token }), stop);
     await requireSnapshot(response, server.address);
     watchdog.begins(connection);
     return {
@@ -94,7 +95,14 @@ async function requireSnapshot({ status, headers, body }: StreamedResponse, serv
   if (status === 200 && !/html|json|text/.test(type)) return;
   const text = await shortText(body);
   if (status >= 300) {
-    throw refused({ server, method: 'GET', path: PATH, status, location: headers.location, body: text });
+    throw refused({
+      server,
+      method: 'GET',
+      path: SNAPSHOT_PATH,
+      status,
+      location: headers.location,
+      body: text,
+    });
   }
   throw new Failure(
     'server-failed',

@@ -6,11 +6,12 @@ import { unsealKeySource } from '../../api/unseal-keys.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import { Failure } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
+import { SNAPSHOT_PATH } from '../../openbao/snapshot.ts';
 import { describeCompared } from '../../recovery/describe-compared.ts';
 import { describePreview } from '../../recovery/describe-preview.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
-import { SNAPSHOT, SNAPSHOT_HINT } from '../../recovery/live/unread.ts';
+import { SNAPSHOT_HINT } from '../../recovery/live/unread.ts';
 import { execInSandboxPod, type ExecOptions } from '../jobs/exec-executor.ts';
 import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
 import { withLiveServer } from '../live/session.ts';
@@ -30,7 +31,7 @@ import { repeatCommand } from './repeat.ts';
 type CompareFlags = AsOfFlag & CopyFlag & OpenFlags;
 
 const HELP: HelpText = {
-  details: `Lists the secrets engines, auth methods, policies and secrets that were added (+), removed (-) or changed (~). With ${LIVE} in place of one backup, it shows what a restore of the other would change in the running OpenBao. Values are never shown. Your token needs read on ${SNAPSHOT}.`,
+  details: `Lists the secrets engines, auth methods, policies and secrets that were added (+), removed (-) or changed (~). With ${LIVE} in place of one backup, it shows what a restore of the other would change in the running OpenBao. Values are never shown. Your token needs read on ${SNAPSHOT_PATH}.`,
   examples: [
     { comment: 'What has changed since a backup?', command: 'kubectl openbao compare kqzmtbxw latest' },
     { comment: 'What would a restore of it change?', command: 'kubectl openbao compare kqzmtbxw live' },
@@ -83,7 +84,7 @@ export function compareCommand(context: Context): Command {
 /** @throws {Failure} `server-forbidden` for users who may not see all names */
 async function requireAllNames(live: LiveServer): Promise<void> {
   const permissions = await readPermissions(live);
-  if (await permissions.allow('read', SNAPSHOT)) return;
+  if (await permissions.allow('read', SNAPSHOT_PATH)) return;
   throw new Failure('server-forbidden', 'your token may not see the names of all secrets', {
     hint: SNAPSHOT_HINT,
   });

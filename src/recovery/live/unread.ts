@@ -3,12 +3,10 @@ import { VIA_BACKUP } from '../../api/preview.ts';
 import { asFailure, type Failure } from '../../base/failure.ts';
 import { words } from '../../base/words.ts';
 import { ABORTED_READ } from '../../openbao/limits.ts';
+import { SNAPSHOT_PATH } from '../../openbao/snapshot.ts';
 
-/** The path of snapshots. A token that may read it can read all data, and so may see all names. */
-export const SNAPSHOT = 'sys/storage/raft/snapshot';
-
-/** The fix for a token that may not read {@link SNAPSHOT}. */
-export const SNAPSHOT_HINT = `The token's policy needs: path "${SNAPSHOT}" { capabilities = ["read"] }`;
+/** The fix for a token that may not read {@link SNAPSHOT_PATH}. */
+export const SNAPSHOT_HINT = `The token's policy needs: path "${SNAPSHOT_PATH}" { capabilities = ["read"] }`;
 
 /** Replaces the hints that are meant for a backup, and name its flags. */
 export function withLiveHint(error: unknown): Failure {

@@ -26,12 +26,12 @@ import {
 } from '../command.ts';
 import { restoreAndRecord, type Tracking } from '../../operations/restore/track.ts';
 import { isTokenValid } from '../../operations/restore/token.ts';
-import { hasNextSteps, nextSteps, refuseLatest, undoCommand, withNextSteps } from '../restore-advice.ts';
-import { obtainConsent } from '../restore-consent.ts';
-import { tryKeys } from '../restore-keys.ts';
-import { dryRun, logLines, planText, warningsOf, type Prepared } from '../restore-plan.ts';
-import { PREVIEW_HINT } from '../restore-preview.ts';
-import { restoredResult } from '../restore-result.ts';
+import { hasNextSteps, nextSteps, refuseLatest, undoCommand, withNextSteps } from '../restore/advice.ts';
+import { obtainConsent } from '../restore/consent.ts';
+import { tryKeys } from '../restore/try-keys.ts';
+import { dryRun, logLines, planText, warningsOf, type Prepared } from '../restore/plan.ts';
+import { PREVIEW_HINT } from '../restore/preview.ts';
+import { restoredResult } from '../restore/result.ts';
 import {
   planRestore,
   raftAddressOf,

@@ -4,15 +4,13 @@ import { hasCapability } from '../../../openbao/capabilities.ts';
 import { findLeader, withNodes } from '../../../openbao/leader.ts';
 import { login, withLogin, type Credentials, type Session } from '../../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../../../openbao/node.ts';
-import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../../openbao/snapshot.ts';
+import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot, SNAPSHOT_PATH } from '../../../openbao/snapshot.ts';
 import { openSnapshot } from '../../../openbao/snapshot-source.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
 import { notChecked, runCheck, type Check, type Finding } from './finding.ts';
 import { sentences, words } from '../../../base/words.ts';
 
 const serverCheck = (check: Check['check']): Check => ({ side: 'server', check, optional: false });
-
-const SNAPSHOT = 'sys/storage/raft/snapshot';
 
 /** The findings about OpenBao. */
 export interface ServerCheck {
@@ -91,11 +89,11 @@ async function checkSnapshot(
   signal: AbortSignal,
 ): Promise<Finding> {
   const finding = await runCheck(serverCheck('snapshot'), async () => {
-    const mayRead = await hasCapability(leader, token, { path: SNAPSHOT, capability: 'read' }, signal);
+    const mayRead = await hasCapability(leader, token, { path: SNAPSHOT_PATH, capability: 'read' }, signal);
     if (mayRead === true) return 'may be read';
     if (mayRead === false) {
       throw new Failure('server-forbidden', 'the token has no permission to read snapshots', {
-        hint: `Add to its policy: path "${SNAPSHOT}" { capabilities = ["read"] }`,
+        hint: `Add to its policy: path "${SNAPSHOT_PATH}" { capabilities = ["read"] }`,
       });
     }
     // With its own login, as a backup has: a role's tokens may be good for one request.

@@ -3,7 +3,7 @@ import { byPlace, flag, words, type Words } from '../../../base/words.ts';
 import { withLogin } from '../../../openbao/login.ts';
 import { findAbsentees, MEMBERS_PATH, readMembers, type Absentees } from '../../../openbao/membership.ts';
 import type { OpenBaoNode } from '../../../openbao/node.ts';
-import type { LiveKeysInput } from './keys.ts';
+import type { LiveKeysInput } from './live-keys.ts';
 
 /** Finds them. It logs in only if a server is in doubt, and a login that fails is left for the restore to report. */
 export function readAbsentees(input: LiveKeysInput, leader: OpenBaoNode): Promise<Absentees> {

@@ -35,7 +35,7 @@ import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 import { hasSealableNamespaces, keyChangesOf, wasRekeyed } from '../../inspect/key-changes.ts';
 import type { CoreEntries } from '../../inspect/snapshot-facts.ts';
 import { readAbsentees } from './absentees.ts';
-import { readLiveKeys, type LiveKeysInput } from './keys.ts';
+import { readLiveKeys, type LiveKeysInput } from './live-keys.ts';
 import { listSteps, type RestorePlan, type RestoreTarget } from './plan.ts';
 import { words, flag, byPlace, warning, type Words } from '../../../base/words.ts';
 import { about } from '../../../archive/backup-names.ts';

@@ -1,14 +1,14 @@
 /** The commands that `restore` suggests: when it refuses `latest`, to undo it, and to go on. */
-import { changesAnyOf } from '../../api/key-changes.ts';
-import { SETTINGS } from '../../api/settings.ts';
-import { Failure } from '../../base/failure.ts';
-import { shellWord } from '../../base/shell.ts';
-import { joinWords } from '../../base/words.ts';
-import type { RestorePlan } from '../operations/restore/plan.ts';
-import { messagesBesidesPredecessors, type Doubt } from '../../history/verdict.ts';
-import type { GivenFlags } from '../config/settings.ts';
-import { OPEN_SETTINGS, type CommandInput } from './command.ts';
-import { flagWords, nameIn } from './command-words.ts';
+import { changesAnyOf } from '../../../api/key-changes.ts';
+import { SETTINGS } from '../../../api/settings.ts';
+import { Failure } from '../../../base/failure.ts';
+import { shellWord } from '../../../base/shell.ts';
+import { joinWords } from '../../../base/words.ts';
+import type { RestorePlan } from '../../operations/restore/plan.ts';
+import { messagesBesidesPredecessors, type Doubt } from '../../../history/verdict.ts';
+import type { GivenFlags } from '../../config/settings.ts';
+import { OPEN_SETTINGS, type CommandInput } from '../command.ts';
+import { flagWords, nameIn } from '../command-words.ts';
 
 /** When `latest` can be restored again. */
 function wayOut({ reason }: Doubt): string {

@@ -1,9 +1,9 @@
-import { changesAnyOf, describeKeyChanges } from '../../api/key-changes.ts';
-import { joinWords, note, toned, warning, words } from '../../base/words.ts';
-import type { RestoredCluster } from '../../openbao/wait-until-restored.ts';
-import { rootSealKeyOf } from '../operations/check/root-key.ts';
-import { listSteps, type RestorePlan } from '../operations/restore/plan.ts';
-import type { CommandResult } from './command.ts';
+import { changesAnyOf, describeKeyChanges } from '../../../api/key-changes.ts';
+import { joinWords, note, toned, warning, words } from '../../../base/words.ts';
+import type { RestoredCluster } from '../../../openbao/wait-until-restored.ts';
+import { rootSealKeyOf } from '../../operations/check/root-key.ts';
+import { listSteps, type RestorePlan } from '../../operations/restore/plan.ts';
+import type { CommandResult } from '../command.ts';
 
 /** What a run has done besides sending the backup. */
 interface Besides {

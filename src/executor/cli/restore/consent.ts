@@ -1,6 +1,6 @@
-import { asFailure, describeFailure, Failure, type FailureCode } from '../../base/failure.ts';
-import type { Question } from '../../base/prompt.ts';
-import { sentences, warning, words, type Words } from '../../base/words.ts';
+import { asFailure, describeFailure, Failure, type FailureCode } from '../../../base/failure.ts';
+import type { Question } from '../../../base/prompt.ts';
+import { sentences, warning, words, type Words } from '../../../base/words.ts';
 
 /** What happens on a terminal between showing a restore and sending it. */
 export interface ConsentInput {

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
-import type { Question } from '../../base/prompt.ts';
-import { obtainConsent } from './restore-consent.ts';
+import { asFailure, Failure, type FailureCode } from '../../../base/failure.ts';
+import type { Question } from '../../../base/prompt.ts';
+import { obtainConsent } from './consent.ts';
 
 /** The steps that happen, and the result. Without `typed`, it is as with `--yes`. */
 async function stepsOf(typed: string[] | undefined, backupFails?: FailureCode): Promise<string[]> {

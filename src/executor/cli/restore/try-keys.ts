@@ -1,12 +1,12 @@
 /** Tries the user's keys on a backup, before a restore replaces data with it. */
-import { NO_KEYS, WRONG_KEYS } from '../../api/unseal-keys.ts';
-import { asFailure, type Failure } from '../../base/failure.ts';
-import { flag, sentences, words, type Words } from '../../base/words.ts';
-import type { BackupOpener, TriedKeys } from '../operations/open-backup.ts';
-import type { RestoreInput } from '../operations/restore/restore.ts';
-import { isDamage } from '../repository/object-faults.ts';
-import { backupOpener } from './backup-opener.ts';
-import type { CommandInput } from './command.ts';
+import { NO_KEYS, WRONG_KEYS } from '../../../api/unseal-keys.ts';
+import { asFailure, type Failure } from '../../../base/failure.ts';
+import { flag, sentences, words, type Words } from '../../../base/words.ts';
+import type { BackupOpener, TriedKeys } from '../../operations/open-backup.ts';
+import type { RestoreInput } from '../../operations/restore/restore.ts';
+import { isDamage } from '../../repository/object-faults.ts';
+import { backupOpener } from '../backup-opener.ts';
+import type { CommandInput } from '../command.ts';
 
 /** What became of the keys of a restore. */
 export interface KeyTrial {

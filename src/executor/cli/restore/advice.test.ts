@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { Failure } from '../../base/failure.ts';
-import { hasNextSteps, nextSteps, withNextSteps } from './restore-advice.ts';
+import { Failure } from '../../../base/failure.ts';
+import { hasNextSteps, nextSteps, withNextSteps } from './advice.ts';
 
 const SERVICE = 'systemctl start backup-executor.service';
 

@@ -1,22 +1,22 @@
 /** The plan of a restore, as a terminal, a log and a dry run show it. */
 import process from 'node:process';
-import { describeKeyChanges } from '../../api/key-changes.ts';
-import { toleratedWarning } from '../../archive/archive.ts';
-import { joinWords, note, warning, type Words } from '../../base/words.ts';
-import { hasStore } from '../config/repository.ts';
-import { rootKeyWarning, rootSealKeyOf } from '../operations/check/root-key.ts';
-import { absenteeWarnings } from '../operations/restore/absentees.ts';
-import { cloneWarning, describePlan, type RestorePlan } from '../operations/restore/plan.ts';
+import { describeKeyChanges } from '../../../api/key-changes.ts';
+import { toleratedWarning } from '../../../archive/archive.ts';
+import { joinWords, note, warning, type Words } from '../../../base/words.ts';
+import { hasStore } from '../../config/repository.ts';
+import { rootKeyWarning, rootSealKeyOf } from '../../operations/check/root-key.ts';
+import { absenteeWarnings } from '../../operations/restore/absentees.ts';
+import { cloneWarning, describePlan, type RestorePlan } from '../../operations/restore/plan.ts';
 import {
   planRestore,
   requirePermission,
   requireTarget,
   type RestoreInput,
-} from '../operations/restore/restore.ts';
-import type { CommandInput, CommandResult } from './command.ts';
-import { auditLines } from './restore-audit.ts';
-import { tryKeys, type KeyTrial } from './restore-keys.ts';
-import { tryPreview } from './restore-preview.ts';
+} from '../../operations/restore/restore.ts';
+import type { CommandInput, CommandResult } from '../command.ts';
+import { auditLines } from './audit.ts';
+import { tryKeys, type KeyTrial } from './try-keys.ts';
+import { tryPreview } from './preview.ts';
 
 /** A restore that has passed all checks which need no consent. */
 export interface Prepared {

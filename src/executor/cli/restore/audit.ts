@@ -1,8 +1,8 @@
 /** What the plan of a restore says about the audit devices of its backup. Only the servers know whether they can open them. */
-import { describeAuditDevice } from '../../api/audit-device.ts';
-import { flag, words, type Words } from '../../base/words.ts';
-import type { RestorePlan } from '../operations/restore/plan.ts';
-import type { KeyTrial } from './restore-keys.ts';
+import { describeAuditDevice } from '../../../api/audit-device.ts';
+import { flag, words, type Words } from '../../../base/words.ts';
+import type { RestorePlan } from '../../operations/restore/plan.ts';
+import type { KeyTrial } from './try-keys.ts';
 
 const RISK =
   'No server becomes the leader unless it can open one of them, and its configuration contradicts none.';

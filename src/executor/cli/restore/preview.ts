@@ -1,17 +1,17 @@
 /** The preview of `restore --dry-run`. Whatever stops it is shown, and fails nothing. */
-import { LIVE } from '../../api/preview.ts';
-import { nameOf } from '../../archive/backup-names.ts';
-import { asFailure } from '../../base/failure.ts';
-import { paragraph, sentences, toned, words, type Words } from '../../base/words.ts';
-import { describePreview } from '../../recovery/describe-preview.ts';
-import type { CoreEntries } from '../inspect/snapshot-facts.ts';
-import { liveSnapshots } from '../operations/live-snapshot.ts';
-import { beginLiveData } from '../operations/preview/live-data.ts';
-import { previewRestore, requireReadable } from '../operations/preview/preview.ts';
-import type { RestoreInput } from '../operations/restore/restore.ts';
-import type { CommandResult } from './command.ts';
-import { reportedFailureOf } from './report.ts';
-import type { KeyTrial } from './restore-keys.ts';
+import { LIVE } from '../../../api/preview.ts';
+import { nameOf } from '../../../archive/backup-names.ts';
+import { asFailure } from '../../../base/failure.ts';
+import { paragraph, sentences, toned, words, type Words } from '../../../base/words.ts';
+import { describePreview } from '../../../recovery/describe-preview.ts';
+import type { CoreEntries } from '../../inspect/snapshot-facts.ts';
+import { liveSnapshots } from '../../operations/live-snapshot.ts';
+import { beginLiveData } from '../../operations/preview/live-data.ts';
+import { previewRestore, requireReadable } from '../../operations/preview/preview.ts';
+import type { RestoreInput } from '../../operations/restore/restore.ts';
+import type { CommandResult } from '../command.ts';
+import { reportedFailureOf } from '../report.ts';
+import type { KeyTrial } from './try-keys.ts';
 
 /** For the question of a restore, which takes no preview itself. */
 export const PREVIEW_HINT = '\nWith the keys of the backup, --dry-run names the secrets that would change.';
