@@ -90,6 +90,11 @@ function resultOf(search: Search): Look {
   return {
     is: 'failed',
     cause: withoutStop(failure.message),
-    ...(ABOUT_BACKUPS.has(failure.code) && { isFinal: true }),
+    ...((ABOUT_BACKUPS.has(failure.code) || staysInDoubt(search)) && { isFinal: true }),
   };
+}
+
+/** A search before a fixed time does not see the new backup that would end a doubt about the latest. */
+function staysInDoubt({ run, source }: Search): boolean {
+  return run?.outcome?.report?.ambiguous === true && source.before !== undefined;
 }
