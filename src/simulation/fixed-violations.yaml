@@ -2436,3 +2436,30 @@
       - { do: followStatus, line: 2 }
       - { do: followStatus, line: 1 }
       - { do: disableEngine, engine: apps }
+
+- id: comes-to-rest/writes
+  says: If a wrong clock leaves the latest backup in doubt, the comparison of kept disks searches again without end.
+  history:
+    site: kubernetes
+    seed: 189
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUpWithWrongClock, hours: -3 }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: -1, returns: all }
+
+- id: full-offer/unnamed-in-offer
+  says: The checker asks for the accepted engine of a recovered secret, and not for the one that is lost now.
+  history:
+    site: servers
+    seed: 213
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: disableEngine, engine: secret }
+      - { do: recover }
+      - { do: backUp }
+      - { do: accept }
+      - { do: disableEngine, engine: secret }

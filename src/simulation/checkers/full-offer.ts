@@ -54,7 +54,9 @@ function enginesGivenUp({ model }: Scene, offered: Snapshot): Map<string, string
     .map(({ snapshot }) => snapshot)
     .filter(({ isOfProduction, clusterId }) => isOfProduction && clusterId === offered.clusterId)
     // The manifests of earlier releases may list no engines.
-    .filter(({ taken, release }) => taken < offered.taken && release === undefined);
+    .filter(({ taken, release }) => taken < offered.taken && release === undefined)
+    // A secret that was recovered into a new engine is lost with that one.
+    .toSorted((one, other) => other.taken - one.taken);
   const found = new Map<string, string>();
   for (const secret of model.protectedLosses()) {
     const [path = ''] = secret.split('/');
