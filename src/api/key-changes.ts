@@ -1,6 +1,6 @@
 /** The keys that a restore puts back: as data for reports and statuses, and in words for all programs. */
 import * as z from 'zod';
-import type { Product } from './product.ts';
+import { cliOf, type Product } from './product.ts';
 
 /** The keys that are stored with the data, or that the data needs. `NamespaceKeys` unseal namespaces with their own seal. */
 export const KEY_KINDS = [
@@ -46,9 +46,9 @@ export type KeyChanges = z.output<typeof keyChangesSchema>;
 /** The `shares` of a backup without recovery keys. */
 export const NO_SHARES = '0/0';
 
-/** Whether a restore puts back, or may put back, one of these keys. */
-export function changesAnyOf({ changes }: KeyChanges, ...keys: readonly KeyChange['key'][]): boolean {
-  return changes.some(({ key }) => keys.includes(key));
+/** Whether a restore puts back, or may put back, a key. */
+export function putsBack({ changes }: KeyChanges, wanted: KeyChange['key']): boolean {
+  return changes.some(({ key }) => key === wanted);
 }
 
 /** What happens to the keys, in sentences. It is empty if no key changes. */
@@ -108,15 +108,15 @@ export function rotateRootCommand(product: Product | undefined): string {
  * @param sealType that of the backup
  */
 export function stepsForKeys(keys: KeyChanges, product: Product | undefined, sealType?: string): string[] {
-  const program = product === 'vault' ? 'vault' : 'bao';
+  const program = cliOf(product);
   const rekey = `${program} operator ${product === 'vault' ? 'rekey' : 'rotate-keys'}`;
   const steps = keys.changes.flatMap((change) => stepFor(change, rekey) ?? []);
   if (keys.isOtherCluster === true) return steps;
   // New unseal keys come with a new root key.
-  const hasRootStep = changesAnyOf(keys, 'RootKey') && !changesAnyOf(keys, 'UnsealKeys');
+  const hasRootStep = putsBack(keys, 'RootKey') && !putsBack(keys, 'UnsealKeys');
   const rotations = [
     ...(hasRootStep ? [sealType === 'shamir' ? rekey : rotateRootCommand(product)] : []),
-    ...(changesAnyOf(keys, 'EncryptionKey') ? [`${program} operator rotate`] : []),
+    ...(putsBack(keys, 'EncryptionKey') ? [`${program} operator rotate`] : []),
   ];
   if (rotations.length === 0) return steps;
   return [...steps, `If a key was rotated after a leak, rotate it again: ${rotations.join(' && ')}`];

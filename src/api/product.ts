@@ -10,3 +10,8 @@ export type Product = z.output<typeof productSchema>;
 export function programName(product: Product = 'openbao', version = ''): string {
   return `${product === 'vault' ? 'Vault' : 'OpenBao'} ${version}`.trim();
 }
+
+/** The name of a product's command-line program. */
+export function cliOf(product: Product | undefined): 'bao' | 'vault' {
+  return product === 'vault' ? 'vault' : 'bao';
+}

@@ -1,4 +1,4 @@
-import { programName, type Product } from '../api/product.ts';
+import { cliOf, programName, type Product } from '../api/product.ts';
 import type { RestoreStep } from '../api/restore.ts';
 import type { BackupSide, Misfit, ServerSide } from './fit.ts';
 
@@ -68,7 +68,7 @@ export function describeWaived(waived: readonly Misfit[], subject: FitSubject): 
 
 /** The command that a step takes on a server; undefined if it has none. */
 export function commandOf(step: RestoreStep, product: Product | undefined): string | undefined {
-  const unseal = `${product === 'vault' ? 'vault' : 'bao'} operator unseal`;
+  const unseal = `${cliOf(product)} operator unseal`;
   return { Unseal: unseal, Migrate: `${unseal} -migrate` }[step as string];
 }
 

@@ -105,7 +105,8 @@ export function hasOtherSealType({ sealType: one }: Side, { sealType: other }: S
   return [one, other].includes(SHAMIR) || (BUILT_IN.has(one) && BUILT_IN.has(other));
 }
 
-const differ = (one: string | undefined, other: string | undefined): boolean =>
+/** Whether both are known, and are not equal. */
+export const differ = (one: string | undefined, other: string | undefined): boolean =>
   one !== undefined && other !== undefined && one !== other;
 
 function keyMisfit({ sealKeyId, rootSealKeyId }: BackupSide, { sealKeyIds }: ServerSide): Misfit | undefined {

@@ -1,6 +1,6 @@
 /**
  * Which of the given servers are no members of their cluster. Vault says so in its health. OpenBao (2.4.0 to 2.6.2) does not: after
- * `remove-peer` it stays a healthy standby that forwards requests, and only its Raft index stands still. Nor does it tell its ID, so
+ * `remove-peer` it stays a healthy standby that forwards requests, and only its Raft index stands still. Nor does it report its ID, so
  * it cannot be looked up among the leader's members.
  */
 import * as z from 'zod';
@@ -93,8 +93,11 @@ export function isNoMember(
   return hosts.size === members.length && hosts.isSubsetOf(others);
 }
 
-/** @param address a URL, which an IP address may follow */
-function hostOf(address: string): string | undefined {
+/**
+ * The host of a server's address.
+ * @param address a URL, which an IP address may follow
+ */
+export function hostOf(address: string): string | undefined {
   return URL.parse(address.replace(/ .*/, ''))?.hostname.toLowerCase();
 }
 

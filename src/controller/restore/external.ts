@@ -4,7 +4,7 @@ import { Secret, type Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { withLeader } from '../../openbao/leader.ts';
-import { findAbsentees, membersAmong, readMembers } from '../../openbao/membership.ts';
+import { findAbsentees, hostOf, membersAmong, readMembers } from '../../openbao/membership.ts';
 import type { OpenBaoNode } from '../../openbao/node.ts';
 import { eraseMarker, leaveMarker } from '../../openbao/restore-marker.ts';
 import { hasStandbyReads, type ServerState } from '../../openbao/state.ts';
@@ -176,7 +176,7 @@ function commandAt(ctx: RestoreReadContext, address: string, bao: string): strin
 /** The pod behind an address, which names it or has its IP address; undefined where the operator does not see it. */
 function podAt({ operator, names }: RestoreReadContext, address: string): Stored<Pod> | undefined {
   const [, ip] = /\((.+)\)$/.exec(address) ?? [];
-  const host = new URL(address.replace(/ .*/, '')).hostname;
+  const host = hostOf(address) ?? '';
   return operator.pods
     .list(names.namespace)
     .find(({ metadata, status }) =>

@@ -68,7 +68,7 @@ async function compare(backup: Storage, live: Storage | readonly (Buffer | Failu
       snapshots.ended += 1;
     }
   }
-  const source = { snapshot: () => Promise.resolve(chunks()), [Symbol.dispose]: () => undefined };
+  const source = { snapshot: chunks, [Symbol.dispose]: () => undefined };
   const printed = await execute(['compare', ...flags], {
     run: async (input) => {
       const facts = await readSnapshotFacts(path, await reader.read(path, input.signal));
@@ -233,7 +233,7 @@ test.each([
   stdin.write(line);
   using input = await readPluginInput({ stdin, stdout });
   expect([await input.unsealKeys?.(2), stdout.read()]).toEqual([keys, null]);
-  const chunks = await input.snapshot();
+  const chunks = input.snapshot();
   expect(String(stdout.read())).toBe(LIVE_INPUT.cue);
   stdin.end('snap\nshot');
   expect(String(await buffer(chunks))).toBe('snap\nshot');

@@ -1,14 +1,14 @@
 /** `compare BACKUP live`. */
 import process from 'node:process';
-import { LIVE } from '../../api/preview.ts';
 import { nameOf } from '../../archive/backup-names.ts';
+import { sideOf } from '../../archive/facts.ts';
 import { describePreview } from '../../recovery/describe-preview.ts';
 import { loginCredentials } from '../config/server-login.ts';
 import { clusterAccess } from '../config/server.ts';
 import { snapshotLimits } from '../config/snapshot-limits.ts';
-import { hasSealableNamespaces, keyChangesOf, liveSideOf } from '../inspect/key-changes.ts';
+import { hasSealableNamespaces, keyChangesOf } from '../inspect/key-changes.ts';
 import { readSideAndKeys } from '../inspect/snapshot-facts.ts';
-import { liveSnapshots } from '../operations/live-snapshot.ts';
+import { liveSnapshot } from '../operations/live-snapshot.ts';
 import type { BackupToOpen } from '../operations/open-backup.ts';
 import { beginLiveData } from '../operations/preview/live-data.ts';
 import { previewRestore, requireReadable } from '../operations/preview/preview.ts';
@@ -31,9 +31,9 @@ export async function liveSourceOf({
   const cluster = clusterAccess(settings, { env, log, needsAddress: true });
   const credentials = () => loginCredentials(settings, env);
   credentials();
-  const snapshots = liveSnapshots({ cluster, credentials, limits: snapshotLimits(settings) });
+  const servers = { cluster, credentials, limits: snapshotLimits(settings) };
   return {
-    snapshot: () => snapshots.read(LIVE, signal, { borrowed: true }),
+    snapshot: () => liveSnapshot(servers, signal),
     [Symbol.dispose]: () => undefined,
   };
 }
@@ -49,7 +49,7 @@ export async function compareWithLive(
   const proven = requireReadable(await opener.tryKeys(backup));
   const { side, stored } = await readSideAndKeys(backup.facts, backup.reader, input.signal);
   input.log(`comparing ${name} with the live data`);
-  await using live = await beginLiveData(await snapshot());
+  await using live = await beginLiveData(snapshot());
   const { preview, archive } = await previewRestore(proven, live, opener);
   const keys = keyChangesOf({
     backup: {
@@ -58,7 +58,7 @@ export async function compareWithLive(
       entries: stored,
       hasSealableNamespaces: hasSealableNamespaces(archive),
     },
-    live: { ...liveSideOf(live.facts, live.stored), clusterId: preview.clusters?.live },
+    live: { ...sideOf(live.facts), entries: live.stored, clusterId: preview.clusters?.live },
     isForced: false,
   });
   return { data: { preview, keys }, text: describePreview(preview, name, keys) };

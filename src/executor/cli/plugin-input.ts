@@ -5,7 +5,7 @@ import type { UnsealKeySource } from '../../api/unseal-keys.ts';
 /** Where a comparison gets the live data. */
 export interface LiveSource extends Disposable {
   /** Takes the snapshot. Call it at most once. */
-  readonly snapshot: () => Promise<AsyncIterable<Buffer>>;
+  readonly snapshot: () => AsyncIterable<Buffer>;
   /** Present if they come the same way. */
   readonly unsealKeys?: UnsealKeySource;
 }
@@ -29,7 +29,7 @@ export async function readPluginInput({
     unsealKeys: (threshold) => Promise.resolve(keys === null ? undefined : { keys, threshold }),
     snapshot: () => {
       stdout.write(LIVE_INPUT.cue);
-      return Promise.resolve(chunks());
+      return chunks();
     },
     // A connection that is closed with unread data is reset, which may drop the report. The plugin ends its input when it sees that.
     [Symbol.dispose]: () => void stdin.resume(),

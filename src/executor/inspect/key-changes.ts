@@ -4,8 +4,7 @@
  */
 import { NO_SHARES, type KeyChange, type KeyChanges } from '../../api/key-changes.ts';
 import type { VerifiedArchive } from '../../archive/archive.ts';
-import { sideOf, type SnapshotFacts } from '../../archive/facts.ts';
-import { hasOtherSealType, type BackupSide, type ServerSide } from '../../archive/fit.ts';
+import { differ, hasOtherSealType, type BackupSide, type ServerSide } from '../../archive/fit.ts';
 import { sealKeyId } from '../../archive/seal.ts';
 import { STORED_ROOT_KEY } from '../../reader/keys.ts';
 import {
@@ -67,11 +66,6 @@ export function hasSealableNamespaces({ engines }: VerifiedArchive): boolean {
   return engines?.some(({ sealable }) => sealable) === true;
 }
 
-/** The live side as its snapshot alone shows it. Servers with an automatic seal report the shares of their recovery keys. */
-export function liveSideOf(facts: SnapshotFacts, entries: CoreEntries): KeySides['live'] {
-  return { ...sideOf(facts), shares: facts.shares ?? recoverySharesIn(entries), entries };
-}
-
 /** Whether the IDs of the clusters differ or, for a snapshot without a manifest, the entries that have them. */
 export function isOfOtherCluster(sides: Omit<KeySides, 'isForced'>): boolean {
   const [one, other] = [sides.backup.clusterId, sides.live.clusterId];
@@ -94,7 +88,7 @@ function compareEntry({ backup, live }: Omit<KeySides, 'isForced'>, name: string
 
 function unsealKeys(sides: KeySides): Likeness {
   const { backup, live, isForced } = sides;
-  if (wasRekeyed(sides) || (backup.shares ?? live.shares) !== (live.shares ?? backup.shares)) return 'other';
+  if (wasRekeyed(sides) || differ(backup.shares, live.shares)) return 'other';
   const isSame = [STORED_ROOT_KEY, UNSEAL_KEY].some((name) => compareEntry(sides, name) === 'same');
   return isSame || !isForced ? 'same' : 'unknown';
 }
@@ -134,8 +128,7 @@ function encryptionKey({ backup, live }: KeySides): Likeness {
 }
 
 function hasOtherId({ backup, live }: KeySides, name: string): boolean {
-  const [one, other] = [idIn(backup.entries, name), live.entries && idIn(live.entries, name)];
-  return one !== undefined && other !== undefined && one !== other;
+  return differ(idIn(backup.entries, name), live.entries && idIn(live.entries, name));
 }
 
 function idIn(entries: CoreEntries, name: string): string | undefined {

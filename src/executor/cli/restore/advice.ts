@@ -1,5 +1,5 @@
 /** The commands that `restore` suggests: when it refuses `latest`, to undo it, and to go on. */
-import { changesAnyOf } from '../../../api/key-changes.ts';
+import { putsBack } from '../../../api/key-changes.ts';
 import { SETTINGS } from '../../../api/settings.ts';
 import { Failure } from '../../../base/failure.ts';
 import { shellWord } from '../../../base/shell.ts';
@@ -49,7 +49,7 @@ export function undoCommand(
 ): string {
   const repeated = flagWords({ ...withoutKeys(flags), address: addresses.join() });
   // The servers then check a backup with the keys that came back.
-  const force = options.force === true && changesAnyOf(keys, 'UnsealKeys') ? ['--force'] : [];
+  const force = options.force === true && putsBack(keys, 'UnsealKeys') ? ['--force'] : [];
   return ['backup-executor restore', shellWord(nameIn(settings, key)), ...repeated, ...force].join(' ');
 }
 

@@ -1,11 +1,10 @@
 /** The preview of `restore --dry-run`. Whatever stops it is shown, and fails nothing. */
-import { LIVE } from '../../../api/preview.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 import { asFailure } from '../../../base/failure.ts';
 import { paragraph, sentences, toned, words, type Words } from '../../../base/words.ts';
 import { describePreview } from '../../../recovery/describe-preview.ts';
 import type { CoreEntries } from '../../inspect/snapshot-facts.ts';
-import { liveSnapshots } from '../../operations/live-snapshot.ts';
+import { liveSnapshot } from '../../operations/live-snapshot.ts';
 import { beginLiveData } from '../../operations/preview/live-data.ts';
 import { previewRestore, requireReadable } from '../../operations/preview/preview.ts';
 import type { RestoreInput } from '../../operations/restore/restore.ts';
@@ -34,9 +33,7 @@ export async function tryPreview(restore: RestoreInput, { opened }: KeyTrial): P
   try {
     const proven = requireReadable(opened);
     log(`comparing ${name} with the live data`);
-    await using live = await beginLiveData(
-      await liveSnapshots(restore).read(LIVE, signal, { borrowed: true }),
-    );
+    await using live = await beginLiveData(liveSnapshot(restore, signal));
     liveKeys = live.stored;
     const { preview } = await previewRestore(proven, live, opened.opener);
     return { data: { preview }, text: describePreview(preview, name), liveKeys };

@@ -1,4 +1,4 @@
-import { changesAnyOf, describeKeyChanges } from '../../../api/key-changes.ts';
+import { putsBack, describeKeyChanges } from '../../../api/key-changes.ts';
 import { joinWords, note, toned, warning, words } from '../../../base/words.ts';
 import type { RestoredCluster } from '../../../openbao/wait-until-restored.ts';
 import { rootSealKeyOf } from '../../operations/check/root-key.ts';
@@ -53,7 +53,7 @@ export function restoredResult(
           ? []
           : [note(`every server needs seal key ${JSON.stringify(rootSealKeyId)} at its next start`, '  ')]),
         ...describeKeyChanges(keys).map((line) => note(line, '  ')),
-        ...(!keysTried && changesAnyOf(keys, 'UnsealKeys') ? [words`  ${warning(WITHOUT_KEYS)}`] : []),
+        ...(!keysTried && putsBack(keys, 'UnsealKeys') ? [words`  ${warning(WITHOUT_KEYS)}`] : []),
         ...(steps.lines.length === 0 ? [] : [listSteps(steps.lines, '  ')]),
         ...(undo === undefined ? [] : [`  to undo: ${undo}`]),
       ],

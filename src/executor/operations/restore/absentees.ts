@@ -16,7 +16,8 @@ export function readAbsentees(input: LiveKeysInput, leader: OpenBaoNode): Promis
   return findAbsentees(cluster, leader.address, members, signal);
 }
 
-const ADDRESSES = byPlace({ kubernetes: 'the addresses', machine: flag('address') });
+/** What the reader calls the setting with the addresses of the servers. */
+export const ADDRESSES = byPlace({ kubernetes: 'the addresses', machine: flag('address') });
 
 /** A warning for each of them. */
 export function absenteeWarnings({ notMembers, awaited, isUnchecked }: Absentees): Words[] {

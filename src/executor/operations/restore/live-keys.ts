@@ -1,10 +1,11 @@
 /** Holds the keys of a backup against those of the live data, before a restore. */
 import type { KeyChanges } from '../../../api/key-changes.ts';
+import { LIVE } from '../../../api/preview.ts';
 import { asFailure, withoutStop } from '../../../base/failure.ts';
 import { formatDuration } from '../../../base/units.ts';
 import { isOfOtherCluster, type KeySides } from '../../inspect/key-changes.ts';
 import { readFactsAndKeys, type CoreEntries } from '../../inspect/snapshot-facts.ts';
-import { liveSnapshots, type LiveInput } from '../live-snapshot.ts';
+import { liveSnapshot, type LiveInput } from '../live-snapshot.ts';
 
 /** Milliseconds for the beginning of a live snapshot. The servers may be broken, and a restore must not wait long for them. */
 const TIMEOUT = 60_000;
@@ -28,8 +29,8 @@ export async function readLiveKeys(
   if (input.logsInOnce) return { notCompared: 'that takes a second login, which an AppRole may not allow' };
   const deadline = AbortSignal.timeout(TIMEOUT);
   try {
-    const chunks = await liveSnapshots(input).read('live', AbortSignal.any([input.signal, deadline]));
-    return { entries: (await readFactsAndKeys('live', chunks)).stored };
+    const chunks = liveSnapshot(input, AbortSignal.any([input.signal, deadline]));
+    return { entries: (await readFactsAndKeys(LIVE, chunks)).stored };
   } catch (error) {
     input.signal.throwIfAborted();
     if (deadline.aborted)

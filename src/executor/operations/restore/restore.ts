@@ -34,10 +34,10 @@ import type { SelectedBackup } from '../../repository/select.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 import { hasSealableNamespaces, keyChangesOf, wasRekeyed } from '../../inspect/key-changes.ts';
 import type { CoreEntries } from '../../inspect/snapshot-facts.ts';
-import { readAbsentees } from './absentees.ts';
+import { ADDRESSES, readAbsentees } from './absentees.ts';
 import { readLiveKeys, type LiveKeysInput } from './live-keys.ts';
 import { listSteps, type RestorePlan, type RestoreTarget } from './plan.ts';
-import { words, flag, byPlace, warning, type Words } from '../../../base/words.ts';
+import { words, warning, type Words } from '../../../base/words.ts';
 import { about } from '../../../archive/backup-names.ts';
 
 /** What a restore works with. */
@@ -194,7 +194,7 @@ function requireSameCluster(planned: RestoreTarget, found: RestoreTarget): void 
     'restore-refused',
     `${found.address}: belongs to cluster ${found.clusterId ?? ''}, but the restore began with ${planned.clusterId ?? ''}`,
     {
-      hint: words`Nothing was sent. Check ${byPlace({ kubernetes: 'the addresses', machine: flag('address') })}, and whether another restore ran meanwhile.`,
+      hint: words`Nothing was sent. Check ${ADDRESSES}, and whether another restore ran meanwhile.`,
     },
   );
 }
