@@ -88,7 +88,7 @@ export type RestoreChoice = Omit<RestoreRefusal, 'cause'>;
 
 const auditSchema = z.object({
   devices: z.array(auditDeviceSchema).optional().describe('All of them. Absent if they were not read.'),
-  notChecked: z.string().optional().describe('What could not be checked, and why. The restore goes on.'),
+  notChecked: z.string().optional().describe('What could not be checked, and why. The restore continues.'),
 });
 
 /** What a restore knows about the audit devices of its backup. */

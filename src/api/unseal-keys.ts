@@ -48,7 +48,7 @@ export interface KeyUse {
 const TO_OPEN_A_BACKUP: KeyUse = {
   kind: 'unseal',
   subject: 'the backup',
-  request: 'The backup has a Shamir seal. Enter its unseal keys, or nothing to go on without them.',
+  request: 'The backup has a Shamir seal. Enter its unseal keys, or nothing to continue without them.',
   hint: OTHER_KEYS_HINT,
 };
 

@@ -47,7 +47,7 @@ describe('AUDIT-1: a restore whose backup has an audit device', () => {
   test.each([
     ['a volume', 3, VOLUME],
     ['auditStorage', 1, { auditStorage: { size: '1Gi' } }],
-  ])('waits for %s, and goes on once all %i members have it', async (_what, replicas, fix) => {
+  ])('waits for %s, and continues once all %i members have it', async (_what, replicas, fix) => {
     const kube = await prepare(FILE, { replicas });
     await untilWaiting(kube);
     expect(kube.status).toMatchObject({
@@ -96,7 +96,7 @@ describe('AUDIT-1: a restore whose backup has an audit device', () => {
   });
 
   test.each([1, 3])(
-    'goes on if it cannot be read, says so while none of %i members leads, and ends once the volume is there',
+    'continues if it cannot be read, says so while none of %i members leads, and ends once the volume is there',
     async (replicas) => {
       const kube = await prepare(FILE, { replicas });
       const failure = { code: 'rehearsal-failed', exitCode: 44, message: 'the seal is out of reach' };

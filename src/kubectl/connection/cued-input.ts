@@ -7,7 +7,7 @@ export interface CuedInput {
   readonly first: string;
   /** What the program prints, before anything else, when it is ready for the rest. */
   readonly cue: string;
-  /** Each chunk is done with before the next is requested. The signal is aborted when the program needs no more. */
+  /** Each chunk is done with before the next is requested. The signal is aborted when the program has all that it needs. */
   readonly rest: (signal: AbortSignal) => AsyncIterable<Buffer>;
 }
 

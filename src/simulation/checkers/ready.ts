@@ -46,7 +46,7 @@ export const ready: Checker = {
   },
 };
 
-/** An earlier executor cannot read audit devices. The restore then says so, and goes on. */
+/** An earlier executor cannot read audit devices. The restore then says so, and continues. */
 function isUnwarnedOutage(site: KubernetesSite, { leader, now }: AppliedRestore): boolean {
   if (!site.isProduction(leader) || setsUpAudit(now, leader.settings.audit)) return false;
   return site.kubernetes.api

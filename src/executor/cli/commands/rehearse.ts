@@ -96,7 +96,7 @@ type Tried = Pick<RehearsalResult, 'failure' | 'gaveUpAt'> & {
 };
 
 /**
- * A sandbox that stays sealed passes only if the user has asked for no more. Jobs are exempt: the operator reports their level as a
+ * A sandbox that stays sealed passes only if the user has given neither keys nor a secret. Jobs are exempt: the operator reports their level as a
  * condition, while a script sees only the exit code.
  */
 function judgeSealed(tried: Tried, { settings, env }: CommandInput): Tried {

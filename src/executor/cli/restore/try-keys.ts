@@ -17,7 +17,7 @@ export interface KeyTrial {
 }
 
 /**
- * Tries the keys that were given or, for a forced restore on a terminal, entered. A restore without any keys goes on.
+ * Tries the keys that were given or, for a forced restore on a terminal, entered. A restore without any keys continues.
  * @throws {Failure} `restore-refused` if they do not open the backup; `config` if those of the command line cannot be tried
  */
 export async function tryKeys(

@@ -149,5 +149,5 @@ async function checkSeal(
   const { code } = finding.failure ?? {};
   if (code === 'yielded') return [notChecked(finding, TOO_LONG)];
   // The permission is settled by now, so this token was good for only a few requests.
-  return [code === 'server-forbidden' ? notChecked(finding, 'the token may make no more requests') : finding];
+  return [code === 'server-forbidden' ? notChecked(finding, 'the token has used up its requests') : finding];
 }
