@@ -16,7 +16,7 @@ const ROOMS = {
   stores: ['base', 'api'],
   openbao: ['base', 'api'],
   sandbox: ['base', 'api', 'archive', 'reader', 'openbao'],
-  recovery: ['base', 'api', 'openbao'],
+  recovery: ['base', 'api', 'archive', 'openbao'],
   executor: ['base', 'api', 'recovery', 'archive', 'history', 'reader', 'stores', 'openbao', 'sandbox'],
   telemetry: ['base'],
   kube: ['base', 'api', 'telemetry'],

@@ -20,6 +20,7 @@ export function asTheApiShows(backup: OpenedBackup, server: Health): OpenedBacku
     policies: backup.policies.bind(backup),
     list: backup.list.bind(backup),
     readPlain: backup.readPlain.bind(backup),
+    storage: backup.storage.bind(backup),
     config: async (engine) => withFieldsOf(server, await backup.config(engine)),
     metadata: async (secret) => {
       const metadata = await backup.metadata(secret);

@@ -37,6 +37,17 @@ export interface ListedName {
   readonly metadata?: Metadata | undefined;
 }
 
+/** The table of secrets engines, or that of auth methods. */
+export type MountTable = 'mounts' | 'auth';
+
+/** The stored entries of a mount that last. Their format is private to the server, and they can be private keys. */
+export interface MountStorage {
+  /** Relative to the mount. */
+  readonly keys: readonly string[];
+  /** The decrypted value; undefined if it is none of {@link keys}. */
+  read(key: string): Promise<Buffer | undefined>;
+}
+
 /** Only an open namespace can be read. */
 export type NamespaceState = 'open' | 'locked' | 'sealed';
 
@@ -47,7 +58,7 @@ export interface MountTables {
   /** @param name one of {@link namespaces} */
   namespaceState(parent: string, name: string): Promise<NamespaceState>;
   /** Its secrets engines or its auth methods, by their paths. */
-  mounts(namespace: string, table: 'mounts' | 'auth'): Promise<[path: string, Mount][]>;
+  mounts(namespace: string, table: MountTable): Promise<[path: string, Mount][]>;
 }
 
 /** An opened backup. A method rejects with {@link UnreadableEntry} if one secret or folder is at fault. */
@@ -68,6 +79,10 @@ export interface OpenedBackup extends MountTables {
   readPlain(secret: SecretLocation): Promise<Values | undefined>;
   /** The values of a version that the secret's metadata lists and that is not destroyed. It may be deleted. */
   readVersion(secret: SecretLocation, version: number, state: VersionState): Promise<Values>;
+  /** Of an auth method, or of a secrets engine that is neither KV nor built in. @param path as {@link mounts} has it */
+  storage(namespace: string, table: MountTable, path: string): Promise<MountStorage>;
+  /** The `data` of a read of an API path from the root namespace; undefined if there is none. Only a sandbox has this. */
+  readonly readApi?: (path: string) => Promise<Values | undefined>;
 }
 
 /**
@@ -75,9 +90,10 @@ export interface OpenedBackup extends MountTables {
  *
  * - `secret`: all versions of the secret at a path, and the names in the folder at that path.
  * - `folder`: the latest versions of the secret at a path and of all below it.
- * - `everything`: all versions of all secrets, and the policies.
+ * - `everything`: all versions of all secrets, the policies, and the storage of all other mounts.
  *
- * A path is from the root namespace, without a trailing slash.
+ * A path is from the root namespace, without a trailing slash. If it is in a mount other than KV, the scope has all of that mount's
+ * storage, and with a path in `sys/` the policies.
  */
 export type Scope =
   { readonly kind: 'secret' | 'folder'; readonly path: string } | { readonly kind: 'everything' };

@@ -4,18 +4,24 @@ import {
   type ListedName,
   type Metadata,
   type Mount,
+  type MountStorage,
+  type MountTable,
   type NamespaceState,
   type OpenedBackup,
   type Values,
 } from '../archive/opened-backup.ts';
 import { Failure } from '../base/failure.ts';
-import type { Collector, KvEngine } from './collector.ts';
+import type { Collector, Engine, KvEngine } from './collector.ts';
 import { UnknownLayout } from './failures.ts';
 import { compareNames, foldersOf, type Folders } from './folders.ts';
 import { PlainEngine } from './kv/plain-engine.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
+import { mountStorage } from './mount-storage.ts';
 import type { ChildNamespace, NamespaceStorage } from './namespace-storage.ts';
+import { OtherEngine } from './other-engine.ts';
 import { asAuditDevice, asMount, type AuditDevice } from './tables.ts';
+
+type EnginePath = Pick<SecretLocation, 'namespace' | 'mount'>;
 
 /** A backup that the reader has opened: what a {@link Collector} has kept of a whole snapshot, decrypted on demand. */
 export class CollectedBackup implements OpenedBackup {
@@ -52,7 +58,7 @@ export class CollectedBackup implements OpenedBackup {
   }
 
   /** See {@link OpenedBackup}. */
-  mounts(namespace: string, table: 'mounts' | 'auth'): Promise<[string, Mount][]> {
+  mounts(namespace: string, table: MountTable): Promise<[string, Mount][]> {
     return Promise.try(() =>
       Array.from(this.#storage(namespace).table(table), ([path, mount]): [string, Mount] => [
         path,
@@ -83,7 +89,8 @@ export class CollectedBackup implements OpenedBackup {
   list(folder: SecretLocation): Promise<ListedName[]> {
     return Promise.try(() => {
       const engine = this.#engine(folder);
-      if (!engine.input.selection.covers(folder.name)) throw outsideScope('a folder');
+      if (engine instanceof OtherEngine || !engine.input.selection.covers(folder.name))
+        throw outsideScope('a folder');
       const folders = this.#folders.get(engine) ?? foldersOf(engine.secrets.keys());
       this.#folders.set(engine, folders);
       return [...(folders.get(folder.name) ?? [])].sort(compareNames).map((name) => ({ name }));
@@ -125,6 +132,20 @@ export class CollectedBackup implements OpenedBackup {
     });
   }
 
+  /** See {@link OpenedBackup}. */
+  storage(namespace: string, table: MountTable, path: string): Promise<MountStorage> {
+    return Promise.try(() => {
+      if (table === 'mounts') {
+        const { input, entries } = this.#engineOfKind({ namespace, mount: path }, OtherEngine);
+        return mountStorage({ ...input, entries });
+      }
+      const storage = this.#storage(namespace);
+      const mount = storage.table('auth').get(path);
+      if (mount === undefined || !this.#collector.hasRoles) throw outsideScope('an auth method');
+      return mountStorage({ ...storage.rolesOf(mount), mount });
+    });
+  }
+
   #storage(namespace: string): NamespaceStorage {
     return this.#collector.storage(namespace === '' ? '' : prefixOf(this.#child(namespace)));
   }
@@ -152,18 +173,18 @@ export class CollectedBackup implements OpenedBackup {
     return children;
   }
 
-  #engine({ namespace, mount: path }: SecretLocation): KvEngine {
+  #engine({ namespace, mount: path }: EnginePath): Engine {
     const storage = this.#storage(namespace);
     const mount = storage.table('mounts').get(path);
-    const engine = (mount && this.#collector.engineOf(storage, mount)) ?? outsideScope('a KV engine');
+    const engine = (mount && this.#collector.engineOf(storage, mount)) ?? outsideScope('a secrets engine');
     if (engine instanceof Failure) throw engine;
     return engine;
   }
 
-  #engineOfKind<T extends KvEngine>(location: SecretLocation, kind: new (...input: never[]) => T): T {
+  #engineOfKind<T extends Engine>(location: EnginePath, kind: new (...input: never[]) => T): T {
     const engine = this.#engine(location);
     if (!(engine instanceof kind) || engine.input.selection.roots.length === 0)
-      throw outsideScope('a KV engine');
+      throw outsideScope('a secrets engine');
     return engine;
   }
 }

@@ -1,4 +1,5 @@
 import { engineOf, isKv } from '../api/kv-engine.ts';
+import { isBuiltIn } from '../archive/lasting-entries.ts';
 import type { Scope } from '../archive/opened-backup.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import type { StreamEnd } from './entry-stream.ts';
@@ -8,12 +9,15 @@ import { Keyring, unseal, type Keys } from './keys.ts';
 import { PlainEngine } from './kv/plain-engine.ts';
 import { Selection, type LatestScope } from './kv/selection.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
-import { isCoreEntry, isPolicy, NamespaceStorage } from './namespace-storage.ts';
+import { isCoreEntry, isPolicy, isRole, NamespaceStorage } from './namespace-storage.ts';
+import { OtherEngine } from './other-engine.ts';
 import type { StoredMount } from './tables.ts';
 import { Unpacker } from './unpacker.ts';
 
 /** A KV engine of either version. */
 export type KvEngine = PlainEngine | VersionedEngine;
+/** A secrets engine whose entries are collected. */
+export type Engine = KvEngine | OtherEngine;
 
 /** What a scope may keep in memory. A sandbox reads more, since it has the data on disk. */
 const MAX_HELD_MIB = 1_024;
@@ -27,47 +31,52 @@ const PLACE = /^(namespaces\/[^/]+\/)?(logical\/([^/]+)\/|auth\/|sys\/(?:expire|
 export class Collector {
   /** By the beginnings of their keys. */
   readonly namespaces = new Map<string, NamespaceStorage>();
+  /** Whether the scope has the policies, and the roles of auth methods. */
+  readonly hasPolicies: boolean;
+  readonly hasRoles: boolean;
   readonly #scope: Scope | LatestScope;
   readonly #keys: Keys;
   readonly #unpacker = new Unpacker();
-  /** The KV engines of the scope, by the beginnings of their keys. */
-  readonly #engines = new Map<string, KvEngine | Failure>();
+  /** The secrets engines of the scope, by the beginnings of their keys. */
+  readonly #engines = new Map<string, Engine | Failure>();
   /** The secrets engines of the namespace that is being read, by their UUIDs. */
   #mounts: { readonly of: NamespaceStorage; readonly byId: ReadonlyMap<string, StoredMount> } | undefined;
   /** If the last entry was in a large folder: the first key after that, and its engine if the scope needs it. */
   #folderEnd: string | undefined;
-  #engine: KvEngine | undefined;
+  #engine: Engine | undefined;
+  #isAmongRoles = false;
   #keyring: Keyring | undefined;
   #held = 0;
 
   constructor(scope: Scope | LatestScope, keys: Keys) {
     this.#scope = scope;
     this.#keys = keys;
-  }
-
-  /** Whether the scope has the policies. */
-  get hasPolicies(): boolean {
-    return !('path' in this.#scope);
+    // Any beginning of a path may be a namespace.
+    const mayBeIn = (segment: string): boolean =>
+      !('path' in scope) || scope.path.split('/').includes(segment);
+    this.hasPolicies = mayBeIn('sys');
+    this.hasRoles = mayBeIn('auth');
   }
 
   /** Takes the next entry. */
   add(key: string, value: Buffer): void {
     const engine = this.engineAt(key);
     if (engine !== undefined) this.guarded(engine, () => engine.add(key, value));
-    else if (this.#folderEnd === undefined) this.#addToNamespace(key, value);
+    else if (this.#folderEnd === undefined || this.#isAmongRoles) this.#addToNamespace(key, value);
   }
 
-  /** The KV engine that the next entry belongs to, if the scope needs it and it has no fault. */
-  engineAt(key: string): KvEngine | undefined {
+  /** The secrets engine that the next entry belongs to, if the scope needs it and it has no fault. */
+  engineAt(key: string): Engine | undefined {
     if (this.#folderEnd !== undefined && key < this.#folderEnd) return this.#engine;
     const [place = '', namespace = '', folder, id] = PLACE.exec(key) ?? [];
     this.#folderEnd = folder && keyAfter(place);
+    this.#isAmongRoles = this.hasRoles && folder === 'auth/';
     this.#engine = id === undefined ? undefined : this.#neededEngine(this.storage(namespace), id);
     return this.#engine;
   }
 
   /** Runs work on an engine. If that fails, it gives up the engine, and returns undefined. */
-  guarded<T>(engine: KvEngine, work: () => T): T | undefined {
+  guarded<T>(engine: Engine, work: () => T): T | undefined {
     try {
       return work();
     } catch (error) {
@@ -77,9 +86,9 @@ export class Collector {
     }
   }
 
-  /** What was collected of a mount, or why it cannot be read; undefined if it is no KV engine. */
-  engineOf(storage: NamespaceStorage, mount: StoredMount): KvEngine | Failure | undefined {
-    if (!isKv(mount)) return undefined;
+  /** What was collected of a mount, or why it cannot be read; undefined if it is built in. */
+  engineOf(storage: NamespaceStorage, mount: StoredMount): Engine | Failure | undefined {
+    if (isBuiltIn(mount)) return undefined;
     const prefix = `${storage.prefix}logical/${mount.uuid}/`;
     const engine = this.#engines.get(prefix) ?? this.#newEngine(prefix, mount, storage.prefix !== '');
     this.#engines.set(prefix, engine);
@@ -114,11 +123,11 @@ export class Collector {
   #addToNamespace(key: string, value: Buffer): void {
     const [, namespace = ''] = PLACE.exec(key) ?? [];
     const relative = key.slice(namespace.length);
-    if (isCoreEntry(relative) || (this.hasPolicies && isPolicy(relative)))
+    if (isCoreEntry(relative) || (this.hasPolicies && isPolicy(relative)) || isRole(relative))
       this.storage(namespace).entries.set(relative, this.#hold(value));
   }
 
-  #neededEngine(storage: NamespaceStorage, id: string): KvEngine | undefined {
+  #neededEngine(storage: NamespaceStorage, id: string): Engine | undefined {
     const mount = this.#mountsOf(storage).get(id);
     const engine = mount && this.engineOf(storage, mount);
     return engine instanceof Failure || engine?.input.selection.roots.length === 0 ? undefined : engine;
@@ -138,13 +147,15 @@ export class Collector {
     return this.#mounts.byId;
   }
 
-  #newEngine(prefix: string, mount: StoredMount, isInChild: boolean): KvEngine | Failure {
-    if (mount.tainted) return new UnknownLayout('has a KV engine that was being disabled or moved');
-    if (!['', '1', '2'].includes(mount.options?.version ?? ''))
+  #newEngine(prefix: string, mount: StoredMount, isInChild: boolean): Engine | Failure {
+    const what = isKv(mount) ? 'a KV engine' : 'a secrets engine';
+    if (mount.tainted) return new UnknownLayout(`has ${what} that was being disabled or moved`);
+    if (isKv(mount) && !['', '1', '2'].includes(mount.options?.version ?? ''))
       return new UnknownLayout('has a KV engine of an unknown version');
     const selection = new Selection(this.#scope, mount.path, isInChild);
     const hold = (bytes: Buffer): Buffer => this.#hold(bytes);
     const input = { prefix, mount, selection, keyring: this.#requireKeyring(), hold };
+    if (!isKv(mount)) return new OtherEngine(input);
     return engineOf(mount) === 2 ? new VersionedEngine(input) : new PlainEngine(input);
   }
 

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { ROLES } from '../archive/lasting-entries.ts';
 import { parseJson } from '../base/json.ts';
 import { malformedSnapshot, UnknownLayout } from './failures.ts';
 import type { Keyring } from './keys.ts';
@@ -34,12 +35,22 @@ export function isPolicy(key: string): boolean {
   return key.startsWith(POLICY_FOLDERS.acl) || key.startsWith(POLICY_FOLDERS.password);
 }
 
+/** Whether an entry is a role of an auth method. @param key relative to the namespace */
+export function isRole(key: string): boolean {
+  return key.startsWith('auth/') && key.startsWith(ROLES, key.indexOf('/', 'auth/'.length) + 1);
+}
+
+/** A text as it stands in the key of an entry. */
+export function keyOf(name: string): string {
+  return Buffer.from(name).toString('latin1');
+}
+
 /** The text that a part of an entry's key stands for. */
 export function nameIn(key: string): string {
   return Buffer.from(key, 'latin1').toString();
 }
 
-/** The tables and policies of one namespace. Some sort before the keys that decrypt them, so all are held as they are stored. */
+/** The tables, policies and roles of one namespace. Some sort before the keys that decrypt them, so all are held as they are stored. */
 export class NamespaceStorage {
   /** By their keys, relative to the namespace. */
   readonly entries = new Map<string, Buffer>();
@@ -112,6 +123,15 @@ export class NamespaceStorage {
       if (text !== undefined) policies.set(name, text);
     }
     return policies;
+  }
+
+  /** The roles of an auth method as they are stored, by their keys relative to it. */
+  rolesOf(mount: StoredMount): { prefix: string; entries: Map<string, Buffer>; keyring: Keyring } {
+    const folder = `auth/${mount.uuid}/`;
+    const roles = this.#below(folder.slice(0, -1)).map(
+      ([key, value]) => [key.slice(folder.length), value] as const,
+    );
+    return { prefix: this.prefix + folder, entries: new Map(roles), keyring: this.#keyring() };
   }
 
   #listedText(name: string, policy: z.output<typeof aclPolicySchema>, time: Date): string | undefined {

@@ -1,18 +1,19 @@
 /** Reads two snapshots in step, to compare them. A server encrypts with a new nonce at each write, so equal bytes are an unchanged entry. */
 import { withKey } from '../archive/backup-names.ts';
 import { asFailure, Failure } from '../base/failure.ts';
-import { Collector, type KvEngine } from './collector.ts';
+import { Collector, type Engine } from './collector.ts';
 import { EntryMerge, type Side } from './entry-merge.ts';
 import { EntryStream, type StreamEnd } from './entry-stream.ts';
 import { UnknownLayout, WrongKey } from './failures.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
+import { OtherEngine } from './other-engine.ts';
 import { resultOf, type BackupInput, type ReadBackup } from './read-backup.ts';
 
 type Pair<T> = readonly [T, T];
 
 /**
- * Verifies two snapshots, and keeps their policies and the latest versions of the KV secrets that may differ. Both results lack the
- * other secrets, so memory grows only with the difference.
+ * Verifies two snapshots, and keeps their policies and roles, and the latest KV secrets and entries of other engines that may differ. Both
+ * results lack the others, so memory grows only with the difference.
  * @throws {Failure} as `readBackup`. Damage names the key of its snapshot.
  */
 export async function readPair(one: BackupInput, other: BackupInput): Promise<[ReadBackup, ReadBackup]> {
@@ -97,21 +98,17 @@ class PairReading {
 
   #addShared(key: string, value: Buffer): void {
     const [one, other] = this.#collectors;
-    if (this.#isUnchangedSecret(one.engineAt(key), other.engineAt(key), key, value)) return;
+    if (this.#isUnchanged(one.engineAt(key), other.engineAt(key), key, value)) return;
     one.add(key, value);
     other.add(key, value);
   }
 
   /** The secrets of an engine that was moved have other paths, and one that expired between the snapshots is gone from the later. */
-  #isUnchangedSecret(
-    one: KvEngine | undefined,
-    other: KvEngine | undefined,
-    key: string,
-    value: Buffer,
-  ): boolean {
+  #isUnchanged(one: Engine | undefined, other: Engine | undefined, key: string, value: Buffer): boolean {
     if (one === undefined || one.constructor !== other?.constructor) return false;
     if (one.input.mount.path !== other.input.mount.path || this.#keptWhole.has(one.input.mount.uuid))
       return false;
+    if (one instanceof OtherEngine) return !one.isReferredTo(key);
     if (!(one instanceof VersionedEngine)) return true;
     return this.#collectors[0].guarded(one, () => one.isSameAt(key, value, this.#times)) === true;
   }

@@ -35,6 +35,8 @@ export async function serverConfiguration(
     disable_mlock: true,
     // Vault only. Since 2.0 it otherwise requires a token to generate the first one.
     enable_unauthenticated_access: ['generate-root'],
+    // For keys that no other endpoint returns. It needs the root token, which only this process has.
+    raw_storage_endpoint: true,
     log_level: logLevel,
     storage: [{ raft: { path: data, node_id: 'sandbox', performance_multiplier: 1 } }],
     listener: [{ unix }, { tcp }],

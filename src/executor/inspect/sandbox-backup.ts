@@ -6,6 +6,8 @@ import {
   type ListedName,
   type Metadata,
   type Mount,
+  type MountStorage,
+  type MountTable,
   type MountTables,
   type NamespaceState,
   type OpenedBackup,
@@ -15,6 +17,7 @@ import {
 import { Failure, type FailureCode } from '../../base/failure.ts';
 import type { OpenBaoNode, RequestOptions } from '../../openbao/node.ts';
 import { apiPath, keysIn, type KvPath } from '../../recovery/kv-path.ts';
+import { sandboxStorage } from './sandbox-storage.ts';
 
 /** What a request to a sandbox takes. */
 export interface SandboxLogin {
@@ -63,7 +66,27 @@ export function sandboxBackup(
     readPlain: (secret) => readPlain(sandbox, secret).catch(asUnreadable(secret)),
     readVersion: (secret, version, state) =>
       readVersion(sandbox, secret, version, state).catch(asUnreadable(secret)),
+    storage: (namespace, table, path) => readStorage(sandbox, namespace, table, path),
+    readApi: async (path) => plainSchema.safeParse(await requestSandbox(sandbox, 'GET', path)).data?.data,
   };
+}
+
+async function readStorage(
+  sandbox: SandboxLogin,
+  namespace: string,
+  table: MountTable,
+  path: string,
+): Promise<MountStorage> {
+  const mount = new Map(await readMounts(sandbox, namespace, table)).get(path);
+  if (mount === undefined) throw new Failure('internal', 'the storage of an unknown mount was requested');
+  return sandboxStorage(
+    (method, below, query) => requestSandbox(sandbox, method, below, query && { query }),
+    {
+      ...{ namespace, table, path },
+      type: mount.type,
+      uuid: mount.uuid,
+    },
+  );
 }
 
 /** A refused read, a redirect for a name with an empty segment, and a name with the segment `.` or `..`. */
@@ -99,7 +122,7 @@ const mountsSchema = z.object({ data: z.record(z.string(), mountSchema) });
 async function readMounts(
   sandbox: SandboxLogin,
   namespace: string,
-  table: 'mounts' | 'auth',
+  table: MountTable,
 ): Promise<[string, Mount][]> {
   return Object.entries(
     mountsSchema.parse(await requestSandbox(sandbox, 'GET', `${namespace}sys/${table}`)).data,

@@ -4,7 +4,7 @@ import type { Keyring } from '../keys.ts';
 import type { StoredMount } from '../tables.ts';
 import type { Selection } from './selection.ts';
 
-/** What a KV engine is read with. */
+/** What a secrets engine is read with. */
 export interface EngineInput {
   /** The beginning of the keys of all its entries. */
   readonly prefix: string;

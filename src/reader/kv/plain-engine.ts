@@ -1,5 +1,5 @@
 import type { Values } from '../../archive/opened-backup.ts';
-import { nameIn } from '../namespace-storage.ts';
+import { keyOf, nameIn } from '../namespace-storage.ts';
 import { valuesIn, type EngineInput } from './engine.ts';
 import { isBelowAny } from './selection.ts';
 
@@ -13,7 +13,7 @@ export class PlainEngine {
 
   constructor(input: EngineInput) {
     this.input = input;
-    this.#roots = input.selection.roots.map(asKey);
+    this.#roots = input.selection.roots.map(keyOf);
   }
 
   /** Takes one of its entries. */
@@ -29,10 +29,6 @@ export class PlainEngine {
   read(name: string): Values | undefined {
     const { prefix, keyring } = this.input;
     const value = this.secrets.get(name);
-    return valuesIn(value && keyring.decrypt(prefix + asKey(name), value));
+    return valuesIn(value && keyring.decrypt(prefix + keyOf(name), value));
   }
-}
-
-function asKey(name: string): string {
-  return Buffer.from(name).toString('latin1');
 }

@@ -1,0 +1,30 @@
+/** Which stored entries of a mount are configuration or keys, by the mount's type. The reader and the sandbox return only these. */
+import type { MountTable } from './opened-backup.ts';
+
+/** What a server writes and removes by itself, as beginnings of keys. */
+const PASSING: Readonly<Record<string, RegExp>> = {
+  // Issued certificates, built CRLs with their numbers, and the state of ACME.
+  pki: /^(?:certs\/|crl$|crls\/(?!config$)|delta-|unified-|cross-|acme\/|cert-metadata\/|config\/auto-tidy-last-run$)/,
+  ssh: /^(?:otp\/|salt$)/,
+  ldap: /^checkout\//,
+  openldap: /^checkout\//,
+};
+/** Any engine may have a write-ahead log. */
+const WAL = 'wal/';
+
+/** Engines that every namespace has, without the prefix that their types have in a child namespace. */
+const BUILT_IN: ReadonlySet<string> = new Set(['system', 'identity', 'cubbyhole']);
+
+/** Whether every namespace has a secrets engine. */
+export function isBuiltIn({ type }: { readonly type: string }): boolean {
+  return BUILT_IN.has(type.replace(/^ns_/, ''));
+}
+
+/** The folder of an auth method that has its roles. Its other entries are users and logins, of which there can be millions. */
+export const ROLES = 'role/';
+
+/** Whether an entry lasts, or a folder can have such entries. @param key relative to the mount */
+export function isLastingEntry(table: MountTable, type: string, key: string): boolean {
+  if (table === 'auth') return key.startsWith(ROLES);
+  return !key.startsWith(WAL) && !(Object.hasOwn(PASSING, type) && PASSING[type]?.test(key) === true);
+}

@@ -1,0 +1,53 @@
+/** The items of a backup that are no KV secrets. `recovery/kinds/` knows each kind. */
+import { isKv } from '../../api/kv-engine.ts';
+import { isBuiltIn } from '../../archive/lasting-entries.ts';
+import type { Mount, MountStorage, MountTable, OpenedBackup, Values } from '../../archive/opened-backup.ts';
+import type { Kind, Place, Source } from '../../recovery/kinds/kind.ts';
+import { kindsOf } from '../../recovery/kinds/kinds.ts';
+
+/** A secrets engine, an auth method or `sys/`, in a backup. */
+export interface MountInBackup extends Place {
+  /** As in {@link Kind.types}. */
+  readonly type: string;
+  readonly table: MountTable;
+  /** Its path in that table. */
+  readonly path: string;
+  readonly entry: Mount;
+}
+
+/** An item without its content. */
+export interface ListedItem {
+  readonly kind: Kind;
+  /** Relative to the folder of its kind. */
+  readonly name: string;
+  /** See {@link Kind.list}. Never show their values. */
+  readonly fields: Values;
+}
+
+const NO_STORAGE: MountStorage = { keys: [], read: () => Promise.resolve(undefined) };
+
+/** An entry of a namespace's table, with its API path. */
+export function mountIn(namespace: string, table: MountTable, [path, entry]: [string, Mount]): MountInBackup {
+  const before = table === 'auth' ? 'auth/' : '';
+  const type = before + entry.type.replace(/^ns_/, '');
+  return { namespace, mount: before + path, type, table, path, entry };
+}
+
+/** What the kinds of a mount read. The scope of the backup must have a path in that mount. */
+export async function sourceOf(backup: OpenedBackup, mount: MountInBackup): Promise<Source> {
+  const { namespace, table, path, entry } = mount;
+  const hasStorage = table === 'auth' || !(isKv(entry) || isBuiltIn(entry));
+  const storage = hasStorage ? await backup.storage(namespace, table, path) : NO_STORAGE;
+  return { namespace, mount: mount.mount, backup, storage };
+}
+
+/** The items of a mount, in the order of their kinds; none if no kind knows its type. */
+export async function listItems(backup: OpenedBackup, mount: MountInBackup): Promise<ListedItem[]> {
+  const kinds = kindsOf(mount.type);
+  if (kinds.length === 0) return [];
+  const source = await sourceOf(backup, mount);
+  const items: ListedItem[] = [];
+  for (const kind of kinds)
+    for (const [name, fields] of await kind.list(source)) items.push({ kind, name, fields });
+  return items;
+}

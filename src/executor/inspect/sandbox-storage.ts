@@ -1,0 +1,55 @@
+import * as z from 'zod';
+import { isLastingEntry } from '../../archive/lasting-entries.ts';
+import { UnreadableEntry, type MountStorage, type MountTable } from '../../archive/opened-backup.ts';
+import { Failure } from '../../base/failure.ts';
+import { keysIn } from '../../recovery/kv-path.ts';
+
+type Request = (method: string, path: string, query?: Record<string, string>) => Promise<unknown>;
+
+/** A mount of a sandbox. */
+export interface SandboxMount {
+  readonly namespace: string;
+  readonly table: MountTable;
+  readonly path: string;
+  readonly type: string;
+  readonly uuid: string | undefined;
+}
+
+const namespaceSchema = z.object({ data: z.object({ uuid: z.string() }) });
+const rawSchema = z.object({ data: z.object({ value: z.base64().nullable() }) });
+
+/** The lasting entries of a mount, read through `sys/raw`: no other endpoint returns a private key. */
+export async function sandboxStorage(request: Request, mount: SandboxMount): Promise<MountStorage> {
+  const { namespace, table, path, type, uuid = '' } = mount;
+  const root = `sys/raw/${await prefixOf(request, namespace)}${table === 'auth' ? 'auth' : 'logical'}/${uuid}/`;
+  const below = async (folder: string): Promise<string[]> => {
+    const keys: string[] = [];
+    for (const name of keysIn(await request('LIST', root + folder))) {
+      if (!isLastingEntry(table, type, folder + name)) continue;
+      for (const key of name.endsWith('/') ? await below(folder + name) : [folder + name]) keys.push(key);
+    }
+    return keys;
+  };
+  const keys = await below('');
+  const known = new Set(keys);
+  const read = async (key: string): Promise<Buffer | undefined> => {
+    if (!known.has(key)) return undefined;
+    const response = await request('GET', root + key, { encoding: 'base64', compressed: 'false' }).catch(
+      (error: unknown) => {
+        if (error instanceof Failure && ['server-failed', 'config'].includes(error.code)) return undefined;
+        throw error;
+      },
+    );
+    const stored = rawSchema.safeParse(response).data?.data;
+    if (stored === undefined) throw new UnreadableEntry(`${path}: one of its stored entries is damaged`);
+    return Buffer.from(stored.value ?? '', 'base64');
+  };
+  return { keys, read };
+}
+
+async function prefixOf(request: Request, namespace: string): Promise<string> {
+  if (namespace === '') return '';
+  const segments = namespace.split('/').slice(0, -1);
+  const path = [...segments.slice(0, -1), 'sys/namespaces', ...segments.slice(-1)].join('/');
+  return `namespaces/${namespaceSchema.parse(await request('GET', path)).data.uuid}/`;
+}

@@ -1,0 +1,93 @@
+/**
+ * What `browse`, `changes`, `compare` and `recover` need to know about one kind of item that is no KV secret, such as a policy or a
+ * transit key. `list` and `read` run in the executor, on a backup. `compare` and `write` run where the user's token is.
+ */
+import type * as z from 'zod';
+import type { MountStorage, OpenedBackup, Values } from '../../archive/opened-backup.ts';
+import type { Capability } from '../live/permissions.ts';
+import type { LiveServer } from '../live/server.ts';
+
+/** A secrets engine, an auth method, or `sys/`. */
+export interface Place {
+  /** With a trailing slash; empty for the root namespace. */
+  readonly namespace: string;
+  /** Its API path in that namespace, such as `transit/` or `auth/approle/`. */
+  readonly mount: string;
+}
+
+/** A mount in a backup. */
+export interface Source extends Place {
+  readonly backup: OpenedBackup;
+  readonly storage: MountStorage;
+}
+
+/** A mount of the live server. */
+export interface Target extends Place {
+  readonly live: LiveServer;
+}
+
+/** One item with all that is needed to write it. */
+export interface Item<Content> {
+  /** Relative to the folder of its kind. In a {@link Target}, this is the name that it gets there. */
+  readonly name: string;
+  readonly content: Content;
+}
+
+/**
+ * What the live server has in the place of an item.
+ * - `missing`: nothing, or only a default. It is written.
+ * - `incomplete`: a part of it, as after a killed run. The rest is written.
+ * - `same`: all of it.
+ * - `changed`: another value, which `--overwrite` replaces.
+ * - `taken`: something else that is never replaced. The item is not back.
+ * - `kept`: something else that is never replaced, and nothing is missing because of that.
+ */
+export type LiveState = 'missing' | 'incomplete' | 'same' | 'changed' | 'taken' | 'kept';
+
+/** An item, held against the live server. */
+export interface Comparison {
+  readonly state: LiveState;
+  /** Lines for the plan, such as how a text differs. They have no private key and no secret. */
+  readonly details?: readonly string[] | undefined;
+  /** With `changed`: what the live server has. The write is refused if that is no longer so. */
+  readonly found?: unknown;
+}
+
+/** A capability on an API path, relative to the mount. */
+export type Right = readonly [Capability, string];
+
+/** One kind of item. */
+export interface Kind<Content = unknown> {
+  /** What one and several are called. The singular also names the kind in JSON output, so it never changes. */
+  readonly noun: readonly [one: string, many: string];
+  /** The types of the mounts that have it. Those of auth methods begin with `auth/`. */
+  readonly types: readonly string[];
+  /** The API path of an item is that of its mount, this folder, and its name. */
+  readonly folder: string;
+  /** Checks the content that an executor has sent to the plugin. */
+  readonly schema: z.ZodType<Content>;
+  /** Such items go only into a live server, and into another cluster only with `--other-cluster`. */
+  readonly hasPrivateKeys?: boolean;
+  /** Whether `read` needs `backup.readApi`, and so a sandbox. */
+  readonly needsSandbox?: boolean;
+  /** Why it comes back only with its whole mount, if that is so. */
+  readonly onlyWithMount?: string;
+  /** Whether a server removes such items by itself, so that it is no loss if only older backups have them. */
+  readonly expires?: boolean;
+  /** What does not come back with such items, as a sentence for the result. */
+  readonly limits?: string;
+
+  /**
+   * The items of a mount by their names, each with the fields that show a change. No sandbox is needed. The fields have the names of
+   * the API. Their values are compared and never shown, and a recovered item has the same as its original.
+   */
+  list(source: Source): Promise<Map<string, Values>>;
+  /** @throws {UnreadableEntry} with the reason if this item cannot come back */
+  read(source: Source, name: string): Promise<Content>;
+  /** What a token needs to compare and write an item, besides `read` on its path. */
+  rights(item: Item<Content>, state: LiveState): readonly Right[];
+  /** Changes nothing. It is called for the plan, and again right before `write`. */
+  compare(target: Target, item: Item<Content>): Promise<Comparison>;
+  /** Writes an item that is `missing`, `incomplete` or `changed`. A run may be killed between any two requests. */
+  write(target: Target, item: Item<Content>, comparison: Comparison): Promise<void>;
+}
