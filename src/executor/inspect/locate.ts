@@ -1,6 +1,7 @@
 import type { Miss, SecretLocation } from '../../api/recovered.ts';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
 import type { Mount, MountTables } from '../../archive/opened-backup.ts';
+import { mountIn, type MountInBackup } from './items.ts';
 
 /** A backup does not have what is searched. A miss has a failure if its cause is more specific than "not found". */
 export type Absence =
@@ -23,6 +24,13 @@ export interface Located {
   readonly entry: Mount;
 }
 
+/** A path, split at the end of its mount. */
+export interface InMount {
+  readonly mount: MountInBackup;
+  /** Without a trailing slash; empty for the mount itself. */
+  readonly rest: string;
+}
+
 /** Paths that no KV engine and no namespace can have, with what they are. */
 const BUILT_IN = [
   ['auth/', 'part of an auth method'],
@@ -35,31 +43,45 @@ const BUILT_IN = [
 /**
  * Finds the KV engine of a path in a backup.
  * @param path from the root namespace, as `secretPath` returns it
- * @param namespace the part of the path that is known to be a namespace
  */
-export async function locate(backup: MountTables, path: string, namespace = ''): Promise<Located | Absence> {
-  const rest = path.slice(namespace.length);
-  const builtIn = BUILT_IN.find(([prefix]) => `${rest}/`.startsWith(prefix))?.[1];
+export async function locate(backup: MountTables, path: string): Promise<Located | Absence> {
+  const found = await findMount(backup, path);
+  if (!('mount' in found)) return found;
+  const { namespace, mount, entry } = found.mount;
+  const builtIn = BUILT_IN.find(([prefix]) => `${mount}${found.rest}/`.startsWith(prefix))?.[1];
   if (builtIn !== undefined) return { miss: { ...notKv(path, `is ${builtIn}`), isFinal: namespace === '' } };
-  const mounts = await backup.mounts(namespace, 'mounts');
-  const match = mounts.find(([mount]) => `${rest}/`.startsWith(mount));
-  if (match === undefined) {
-    const isAbove = mounts.some(([mount]) => mount.startsWith(`${rest}/`));
-    return isAbove ? aboveEngines(path) : locateInChild(backup, path, namespace);
-  }
-  const [mount, entry] = match;
   if (!isKv(entry))
     return { miss: notKv(path, `${namespace}${mount} is a secrets engine of type ${entry.type}`) };
-  const name = rest.slice(mount.length);
-  return { entry, location: { namespace, mount, engine: engineOf(entry), name, mountId: entry.uuid } };
+  const location = { namespace, mount, engine: engineOf(entry), name: found.rest, mountId: entry.uuid };
+  return { entry, location };
 }
 
-async function locateInChild(backup: MountTables, path: string, parent: string): Promise<Located | Absence> {
+/**
+ * Finds the secrets engine, the auth method or the `sys/` that serves a path in a backup.
+ * @param path from the root namespace, as `secretPath` returns it
+ * @param namespace the part of the path that is known to be a namespace
+ */
+export async function findMount(
+  backup: MountTables,
+  path: string,
+  namespace = '',
+): Promise<InMount | Absence> {
+  // `sys/policy/` is the older name of `sys/policies/acl/`.
+  const folder = `${path.slice(namespace.length)}/`.replace(/^sys\/policy\//, 'sys/policies/acl/');
+  const table = folder.startsWith('auth/') ? 'auth' : 'mounts';
+  const mounts = (await backup.mounts(namespace, table)).map((each) => mountIn(namespace, table, each));
+  const mount = mounts.find((each) => folder.startsWith(each.mount));
+  if (mount !== undefined) return { mount, rest: folder.slice(mount.mount.length, -1) };
+  if (mounts.some((each) => each.mount.startsWith(folder))) return aboveMounts(path);
+  return table === 'auth' ? { miss: { readPath: path } } : findInChild(backup, path, namespace);
+}
+
+async function findInChild(backup: MountTables, path: string, parent: string): Promise<InMount | Absence> {
   const [name = '', ...others] = path.slice(parent.length).split('/');
   if (!(await backup.namespaces(parent)).includes(`${name}/`)) return { miss: {} };
-  if (others.length === 0) return aboveEngines(path);
+  if (others.length === 0) return aboveMounts(path);
   const state = await backup.namespaceState(parent, `${name}/`);
-  if (state === 'open') return locate(backup, path, `${parent}${name}/`);
+  if (state === 'open') return findMount(backup, path, `${parent}${name}/`);
   const message = `${path}: the namespace ${parent}${name}/ is ${state} in the backup`;
   const action = state === 'sealed' ? 'unseal the namespace with its own keys' : 'unlock the namespace';
   const hint = `Restore the backup into an empty server, ${action}, and read the secret there.`;
@@ -73,7 +95,7 @@ function notKv(path: string, what: string): Partial<Miss> {
   return { readPath: path, failure: { code: 'config', message: `${path}: ${what}`, hint } };
 }
 
-function aboveEngines(path: string): Absence {
+function aboveMounts(path: string): Absence {
   const message = `${path}: is a namespace, or only the beginning of the path of a secrets engine`;
   const hint = 'Name one secrets engine, or a path in it. bao secrets list shows those of a namespace.';
   return { miss: { failure: { code: 'config', message, hint } } };
