@@ -19,6 +19,7 @@ export function asTheApiShows(backup: OpenedBackup, server: Health): OpenedBacku
     mounts: backup.mounts.bind(backup),
     policies: backup.policies.bind(backup),
     list: backup.list.bind(backup),
+    has: backup.has.bind(backup),
     readPlain: backup.readPlain.bind(backup),
     storage: backup.storage.bind(backup),
     config: async (engine) => withFieldsOf(server, await backup.config(engine)),

@@ -71,6 +71,8 @@ export interface OpenedBackup extends MountTables {
   policies(namespace: string, kind: 'acl' | 'password'): Promise<Map<string, string>>;
   /** @param folder its name is empty, or ends in a slash */
   list(folder: SecretLocation): Promise<readonly ListedName[]>;
+  /** Whether a secret is listed, which needs none of its values. */
+  has(secret: SecretLocation): Promise<boolean>;
   /** The `config` of a KV engine of version 2. */
   config(engine: SecretLocation): Promise<Readonly<Record<string, unknown>>>;
   /** Of a secret in KV version 2; undefined if there is no such secret. */
@@ -90,13 +92,25 @@ export interface OpenedBackup extends MountTables {
  *
  * - `secret`: all versions of the secret at a path, and the names in the folder at that path.
  * - `folder`: the latest versions of the secret at a path and of all below it.
+ * - `names`: see {@link NamesScope}.
  * - `everything`: all versions of all secrets, the policies, and the storage of all other mounts.
  *
  * A path is from the root namespace, without a trailing slash. If it is in a mount other than KV, the scope has all of that mount's
  * storage, and with a path in `sys/` the policies.
  */
 export type Scope =
-  { readonly kind: 'secret' | 'folder'; readonly path: string } | { readonly kind: 'everything' };
+  | { readonly kind: 'secret' | 'folder'; readonly path: string }
+  | NamesScope
+  | { readonly kind: 'everything' };
+
+/** The names and the metadata of the secrets at and below a path in a KV engine, and the policies. It has no value of a secret. */
+export interface NamesScope {
+  readonly kind: 'names';
+  /** Empty for the top of the root namespace. */
+  readonly path: string;
+  /** Whether it also has the mounts below a path that is in none, such as those of a namespace. */
+  readonly isRecursive: boolean;
+}
 
 /** A backup lists a secret, a version or a folder, but it cannot be read. All others can. */
 export class UnreadableEntry extends Failure {

@@ -88,13 +88,16 @@ export class CollectedBackup implements OpenedBackup {
   /** See {@link OpenedBackup}. */
   list(folder: SecretLocation): Promise<ListedName[]> {
     return Promise.try(() => {
-      const engine = this.#engine(folder);
-      if (engine instanceof OtherEngine || !engine.input.selection.covers(folder.name))
-        throw outsideScope('a folder');
+      const engine = this.#engineWith(folder, 'a folder');
       const folders = this.#folders.get(engine) ?? foldersOf(engine.secrets.keys());
       this.#folders.set(engine, folders);
       return [...(folders.get(folder.name) ?? [])].sort(compareNames).map((name) => ({ name }));
     });
+  }
+
+  /** See {@link OpenedBackup}. */
+  has(secret: SecretLocation): Promise<boolean> {
+    return Promise.try(() => this.#engineWith(secret, 'a secret').secrets.has(secret.name));
   }
 
   /** See {@link OpenedBackup}. */
@@ -178,6 +181,14 @@ export class CollectedBackup implements OpenedBackup {
     const mount = storage.table('mounts').get(path);
     const engine = (mount && this.#collector.engineOf(storage, mount)) ?? outsideScope('a secrets engine');
     if (engine instanceof Failure) throw engine;
+    return engine;
+  }
+
+  /** The KV engine that has collected the names at a location. */
+  #engineWith(location: SecretLocation, what: string): KvEngine {
+    const engine = this.#engine(location);
+    if (engine instanceof OtherEngine || !engine.input.selection.covers(location.name))
+      throw outsideScope(what);
     return engine;
   }
 

@@ -54,8 +54,8 @@ export class Collector {
     // Any beginning of a path may be a namespace.
     const mayBeIn = (segment: string): boolean =>
       !('path' in scope) || scope.path.split('/').includes(segment);
-    this.hasPolicies = mayBeIn('sys');
-    this.hasRoles = mayBeIn('auth');
+    this.hasPolicies = mayBeIn('sys') || scope.kind === 'names';
+    this.hasRoles = mayBeIn('auth') || (scope.kind === 'names' && scope.isRecursive);
   }
 
   /** Takes the next entry. */

@@ -15,6 +15,7 @@ import {
   type VersionState,
 } from '../../archive/opened-backup.ts';
 import { Failure, type FailureCode } from '../../base/failure.ts';
+import { folderOf } from '../../base/paths.ts';
 import type { OpenBaoNode, RequestOptions } from '../../openbao/node.ts';
 import { apiPath, keysIn, type KvPath } from '../../recovery/kv-path.ts';
 import { sandboxStorage } from './sandbox-storage.ts';
@@ -59,6 +60,7 @@ export function sandboxBackup(
     ...sandboxTables(sandbox),
     policies: (namespace, kind) => readPolicies(sandbox, `${namespace}sys/policies/${kind}`),
     list: (folder) => list(sandbox, folder).catch(asUnreadable(folder)),
+    has: (secret) => isListed(sandbox, secret).catch(asUnreadable(secret)),
     config: async ({ namespace, mount }) =>
       plainSchema.safeParse(await requestSandbox(sandbox, 'GET', `${namespace}${mount}config`)).data?.data ??
       {},
@@ -191,6 +193,12 @@ async function list(sandbox: SandboxLogin, folder: KvPath): Promise<ListedName[]
     name,
     metadata: metadataSchema.safeParse({ data: details[name] }).data?.data,
   }));
+}
+
+async function isListed(sandbox: SandboxLogin, secret: KvPath): Promise<boolean> {
+  const folder = folderOf(secret.name);
+  const names = await listKeys(sandbox, apiPath({ ...secret, name: folder }, 'metadata'));
+  return names.includes(secret.name.slice(folder.length));
 }
 
 const plainSchema = z.object({ data: valuesSchema });

@@ -18,7 +18,7 @@ export class Selection {
    */
   constructor(scope: Scope | LatestScope, mount: string, isInChild: boolean) {
     this.kind = scope.kind;
-    if (!('path' in scope)) {
+    if (!('path' in scope) || mayBeBelow(scope, mount, isInChild)) {
       this.roots = [''];
       return;
     }
@@ -34,8 +34,14 @@ export class Selection {
 
   /** Whether a secret's values are needed, and not only its name. */
   needsValues(name: string): boolean {
+    if (this.kind === 'names') return false;
     return this.kind === 'secret' ? this.roots.includes(name) : this.covers(name);
   }
+}
+
+/** Whether a scope has the mounts below its path, and this may be one. Any path may be that of a child namespace. */
+function mayBeBelow(scope: Scope, mount: string, isInChild: boolean): boolean {
+  return scope.kind === 'names' && scope.isRecursive && (isInChild || isBelowAny(mount, [scope.path]));
 }
 
 /** Whether a path is one of some others, or below one. All are below the empty path. */

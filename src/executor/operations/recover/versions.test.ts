@@ -51,6 +51,7 @@ function opened({ versions = '', damage, mount = 'kv/', created = 1e6 }: State):
     mounts: () => Promise.resolve([[mount, { type: 'kv', uuid: 'kv-0', options: { version: '2' } }]]),
     policies: () => Promise.resolve(new Map()),
     list: () => Promise.resolve([]),
+    has: () => Promise.resolve(all.length > 0),
     config: () => Promise.resolve({}),
     readPlain: () => Promise.resolve(undefined),
     storage: unreadable,
