@@ -143,6 +143,8 @@ ROTATE-5: The key changes only after the new one is in a file and a person has c
 OPEN-1: With a static or Shamir seal, recover and compare need no server program, and print what they print with --sandbox.
 OPEN-2: A backup whose layout the reader does not know is read in a sandbox, with a note.
 OPEN-3: With another seal, recover and compare ask that seal once for each root key in a run.
+BROWSE-1: browse lists the names in a backup of OpenBao or Vault, never a value, and prints what it prints with --sandbox.
+BROWSE-2: The plugin's browse shows a token only the names that it may list, unless it may read snapshots.
 PREVIEW-1: A restore changes exactly the engines, auth methods, policies and KV secrets that its preview has named.
 PREVIEW-2: restore --dry-run and compare BACKUP live show the same preview, from one snapshot that is not stored, and never a value.
 PREVIEW-3: A preview that fails says why, and stops neither a dry run nor a restore.

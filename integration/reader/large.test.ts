@@ -18,6 +18,7 @@ import {
 import { readCompared } from '../../src/api/difference.ts';
 import { Namespace } from '../../src/reader/testing/namespace.ts';
 import { Storage } from '../../src/reader/testing/storage.ts';
+import type { Browsed } from '../../src/recovery/browsed.ts';
 
 const ENTRIES = 100_000;
 /** Levels of gzip: OpenBao compressed its snapshots before 2.6. */
@@ -87,6 +88,16 @@ describe.each<ManySecrets>([
 
   test.each(FORMS)('the secret that is stored last comes back from a snapshot that is %s', async (form) => {
     expect(await recover(form, secrets.mount + nameOf(last))).toEqual(valuesOf(secrets, last));
+  });
+
+  test('browse lists every name', async () => {
+    const file = join(folder, 'compressed.snap');
+    const { stdout } = await succeed('browse', '--recursive', `--backup=${file}`, '--output=json');
+
+    const { entries } = (JSON.parse(stdout) as { browsed: Browsed }).browsed;
+    const listed = new Set(entries.filter(({ kind }) => kind === 'secret').map(({ path }) => path));
+    expect(numbers.filter((number) => !listed.has(secrets.mount + nameOf(number))).slice(0, 10)).toEqual([]);
+    expect(listed.size).toBe(secrets.count);
   });
 
   test.each(FORMS)(

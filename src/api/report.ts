@@ -278,9 +278,9 @@ const resultSchema = z.looseObject({
   unused: z.boolean().optional().catch(undefined),
   /** For a failed `verify latest`: set if there are several candidates, of which one has to be named. Missing from older executors. */
   ambiguous: z.boolean().optional().catch(undefined),
-  /** For a failed `recover` or `compare`: how many unseal keys the backup needs. Missing from older executors. */
+  /** For a failed command that opens a backup: how many unseal keys the backup needs. Missing from older executors. */
   unsealKeysNeeded: z.int().positive().optional().catch(undefined),
-  /** For `recover` and `compare`: why backups were opened in a sandbox after all. Missing from older executors. */
+  /** For a command that opens backups: why backups were opened in a sandbox after all. Missing from older executors. */
   sandboxNotes: z.array(z.string()).optional().catch(undefined),
   /** The backup that replaced the data; `proven` if the run saw that the old data is gone. */
   restored: z.object({ key: z.string(), proven: z.boolean() }).optional().catch(undefined),

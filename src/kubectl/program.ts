@@ -6,6 +6,7 @@ import { isAlarming, words, type Words } from '../base/words.ts';
 import { HELP_LAYOUT, addTopics, explain, IN_TOPIC, type HelpText } from '../base/help.ts';
 import { causesOf, traceRequests } from '../base/verbose.ts';
 import { backupCommand } from './commands/backup.ts';
+import { browseCommand } from './commands/browse.ts';
 import { cardCommand } from './commands/card.ts';
 import { compareCommand } from './commands/compare.ts';
 import type { Context } from './commands/context.ts';
@@ -33,6 +34,7 @@ const COMMANDS = [
   restoreCommand,
   logsCommand,
   doctorCommand,
+  browseCommand,
   recoverCommand,
   compareCommand,
   rescueCommand,

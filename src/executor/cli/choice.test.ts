@@ -78,6 +78,7 @@ test('the command of a candidate repeats all that was typed, and changes only th
 test.each([
   [['verify'], 'verify ID '],
   [['compare', 'latest', './old.snap', sandbox], 'compare ID ./old.snap '],
+  [['browse', sandbox], 'browse --backup=ID '],
   [['recover', 'a b/c', '--recursive', sandbox], `recover 'a b/c' --backup=ID --recursive `],
 ])('%j offers the latest backup of each cluster in the same way', async (args, start) => {
   using folder = new Folder();

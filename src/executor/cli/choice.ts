@@ -53,7 +53,7 @@ export function repeatWith(key: string, command: Command, typed: Typed): string 
   const name = nameIn(settings, key);
   const operands = command.argument?.name.startsWith('backup')
     ? argument.split('\n').map((each) => (each === LATEST ? name : each))
-    : [argument, `--backup=${name}`];
+    : [argument, `--backup=${name}`].filter(Boolean);
   return [
     `backup-executor ${command.name}`,
     ...[...operands, ...ownOptions(command, typed)].map(shellWord),

@@ -11,6 +11,7 @@ export const COMMANDS: ReadonlyMap<string, () => Promise<Command>> = new Map([
   ['list', async () => readsAsOf((await import('./commands/list.ts')).listCommand)],
   ['verify', async () => readsAsOf((await import('./commands/verify.ts')).verifyCommand)],
   ['rehearse', async () => readsAsOf((await import('./commands/rehearse.ts')).rehearseCommand)],
+  ['browse', async () => readsAsOf((await import('./commands/browse.ts')).browseCommand)],
   ['recover', async () => readsAsOf((await import('./commands/recover.ts')).recoverCommand)],
   ['compare', async () => readsAsOf((await import('./commands/compare.ts')).compareCommand)],
   ['restore', async () => readsAsOf((await import('./commands/restore.ts')).restoreCommand)],

@@ -101,6 +101,7 @@ test('each command names a foreign file before it needs a key or a server, in a 
   const store = ['--provider=file', `--bucket=${folder}`, '--cluster=bao'];
   for (const args of [
     ['rehearse', path, '--server-binary=/none/bao'],
+    ['browse', `--backup=${path}`],
     ['recover', 'secret/db', `--backup=${path}`],
     ['compare', path, path],
     ['restore', path, '--force', `--address=${server.address}`],

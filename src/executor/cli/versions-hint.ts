@@ -60,8 +60,8 @@ async function wantedFates(command: Command, input: Input): Promise<Fate[]> {
 /** The backups that a command line names. */
 function namesIn(command: Command, { argument, options }: Input): string[] {
   if (typeof options.backup === 'string') return [options.backup];
-  // That of `recover` is the path of a secret.
-  return command.name === 'recover' || argument === '' ? [] : argument.split('\n');
+  // Such an argument is a path in a backup.
+  return command.argument?.name === 'path' || argument === '' ? [] : argument.split('\n');
 }
 
 /** The user's command line with another `--as-of`. */

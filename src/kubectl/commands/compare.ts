@@ -12,7 +12,7 @@ import { describePreview } from '../../recovery/describe-preview.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import { SNAPSHOT_HINT } from '../../recovery/live/unread.ts';
-import { execInSandboxPod, type ExecOptions } from '../jobs/exec-executor.ts';
+import { execInSandboxPod, unreadableResult, type ExecOptions } from '../jobs/exec-executor.ts';
 import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
 import { withLiveServer } from '../live/session.ts';
 import { liveSnapshot } from '../live/snapshot.ts';
@@ -87,11 +87,5 @@ async function requireAllNames(live: LiveServer): Promise<void> {
   if (await permissions.allow('read', SNAPSHOT_PATH)) return;
   throw new Failure('server-forbidden', 'your token may not see the names of all secrets', {
     hint: SNAPSHOT_HINT,
-  });
-}
-
-function unreadableResult(): never {
-  throw new Failure('config', 'the backup executor sent no result that this plugin can read', {
-    hint: 'It has another version than this plugin: upgrade the older one.',
   });
 }

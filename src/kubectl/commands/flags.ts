@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander';
-import { parseAsOf } from '../../base/parse-time.ts';
+import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import { parseDuration } from '../../base/units.ts';
 import { FAILURES } from '../../base/failure.ts';
 import { exitCodesTopic, itemsOf, type HelpTopic } from '../../base/help.ts';
@@ -53,6 +53,23 @@ export function asOfOption(): Option {
  */
 export function asOfFlags({ asOf }: AsOfFlag): string[] {
   return asOf === undefined ? [] : [`--as-of=${parseAsOf(asOf, new Date()).toISOString()}`];
+}
+
+/** The flags that choose a backup for a command whose argument is a path. */
+export interface BackupFlags {
+  readonly before?: string | undefined;
+  readonly backup?: string | undefined;
+}
+
+/**
+ * The same flags for the executor.
+ * @throws {Failure} `config` for a bad time, before a pod is started
+ */
+export function backupFlags({ before, backup }: BackupFlags): string[] {
+  return [
+    ...(before === undefined ? [] : [`--before=${parseTime(before, '--before').toISOString()}`]),
+    ...(backup === undefined ? [] : [`--backup=${backup}`]),
+  ];
 }
 
 /** The flags of the commands that open a backup. */

@@ -6,7 +6,6 @@ import type { Miss, RecoveredSecret, RecoveredVersion } from '../../api/recovere
 import { unsealKeySource } from '../../api/unseal-keys.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
-import { parseTime } from '../../base/parse-time.ts';
 import { describeEarlierTarget } from '../../health/earlier-targets.ts';
 import type { BackupStatus } from '../../health/history.ts';
 import { doubtAboutSecret, flagsFor, type CommandFor } from '../../recovery/doubts.ts';
@@ -33,6 +32,7 @@ import { findAppliedCluster } from '../state/find-cluster.ts';
 import {
   asOfFlags,
   asOfOption,
+  backupFlags,
   sandboxOption,
   unsealKeysOption,
   type AsOfFlag,
@@ -279,12 +279,8 @@ export async function recoverInto(
   };
 }
 
-function searchFlags({ before, backup }: RecoverOptions, { lastGood }: BackupSource): string[] {
-  // Refuse a bad time before a pod is started.
-  const flags = [
-    ...(before === undefined ? [] : [`--before=${parseTime(before, '--before').toISOString()}`]),
-    ...(backup === undefined ? [] : [`--backup=${backup}`]),
-  ];
+function searchFlags(options: RecoverOptions, { lastGood }: BackupSource): string[] {
+  const flags = backupFlags(options);
   return flags.length === 0 && lastGood !== undefined ? [`--fallback=${lastGood}`] : flags;
 }
 

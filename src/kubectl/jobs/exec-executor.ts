@@ -113,6 +113,13 @@ export function reportedFailure({ failure, verdict }: ReportedResult, view: Choi
   return verdict?.candidates?.length ? reported.with({ hint: choiceHint(verdict, view) }) : reported;
 }
 
+/** @throws {Failure} `config`, for a report that lacks the result of its command */
+export function unreadableResult(): never {
+  throw new Failure('config', 'the backup executor sent no result that this plugin can read', {
+    hint: 'It has another version than this plugin: upgrade the older one.',
+  });
+}
+
 /** Hints by the exit code of `kubectl exec`, which passes on that of the command. */
 const HINTS: Readonly<Record<number, string>> = {
   // An executor exits with this code, and without a report, for an unknown command or flag.

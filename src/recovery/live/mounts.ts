@@ -13,6 +13,9 @@ const mountSchema = z.object({
 });
 const mountAtSchema = z.object({ data: mountSchema.extend({ path: z.string() }) });
 const mountsSchema = z.object({ data: z.object({ secret: z.record(z.string(), mountSchema) }) });
+const tablesSchema = z.object({
+  data: mountsSchema.shape.data.extend({ auth: z.record(z.string(), z.unknown()) }),
+});
 
 /** A secrets engine of the live server. */
 export type LiveEngine = z.output<typeof mountAtSchema>['data'];
@@ -39,6 +42,23 @@ export async function engineAt(
 export async function liveEngines(live: LiveServer, namespace: string): Promise<LiveEngine[] | undefined> {
   const mounts = mountsSchema.safeParse(await readUiMounts(live, namespace)).data?.data.secret;
   return mounts && Object.entries(mounts).map(([path, mount]) => ({ ...mount, path }));
+}
+
+/** The paths from the root namespace of the secrets engines and auth methods in a namespace that the token may use. */
+export async function usableMounts(live: LiveServer, namespace: string): Promise<Set<string>> {
+  const response = await readUiMounts(live, namespace).catch((error: unknown) => {
+    if (!isOfClosed(error, namespace)) throw error;
+  });
+  const { secret = {}, auth = {} } = tablesSchema.safeParse(response).data?.data ?? {};
+  const paths = [...Object.keys(secret), ...Object.keys(auth).map((path) => `auth/${path}`)];
+  return new Set(paths.map((path) => namespace + path));
+}
+
+/** A namespace that is deleted, sealed or locked shows no mounts. */
+function isOfClosed(error: unknown, namespace: string): boolean {
+  return (
+    namespace !== '' && error instanceof Failure && ['server-sealed', 'server-failed'].includes(error.code)
+  );
 }
 
 /**
@@ -83,9 +103,7 @@ export async function liveLocation(live: LiveServer, location: SecretLocation): 
       name: (mount + name).slice(other.path.length),
     };
   } catch (error) {
-    // A namespace that is deleted, sealed or locked shows no engines.
-    const isClosed = error instanceof Failure && ['server-sealed', 'server-failed'].includes(error.code);
-    if (isClosed && namespace !== '') return location;
+    if (isOfClosed(error, namespace)) return location;
     throw error;
   }
 }
