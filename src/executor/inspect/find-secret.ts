@@ -94,7 +94,7 @@ async function explainMiss(
   const listPath = folderPath(location);
   const names = (await backup.list(asFolder(location))).map(({ name }) => printableName(name));
   if (names.length === 0) return { readPath, location };
-  const hint = `Name one of its secrets: ${firstNames(names, SHOWN_NAMES)}. For all of them, add --recursive.`;
+  const hint = `Name one of its secrets: ${firstNames(names, SHOWN_NAMES)}. For all of them, add --recursive. The command browse lists the folder in one backup.`;
   return {
     readPath,
     listPath,

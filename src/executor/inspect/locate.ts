@@ -97,6 +97,7 @@ function notKv(path: string, what: string): Partial<Miss> {
 
 function aboveMounts(path: string): Absence {
   const message = `${path}: is a namespace, or only the beginning of the path of a secrets engine`;
-  const hint = 'Name one secrets engine, or a path in it. bao secrets list shows those of a namespace.';
+  const hint =
+    'Name one secrets engine, or a path in it. The command browse lists what the backup has there.';
   return { miss: { failure: { code: 'config', message, hint } } };
 }

@@ -87,6 +87,7 @@ async function notFound(search: BackupSearch<object>, path: string): Promise<Mis
   const only = searched.length === 1 ? searched[0] : undefined;
   const hints = [
     `Check the path: write it as for bao kv get at the time of the backup${isApiPath ? ', without the v1/ and data/ of the API' : ''}.`,
+    'The command browse lists what a backup has.',
     replaced && `If a restore has removed it, look into the data from before that with --backup=${replaced}.`,
     only && `If it was deleted earlier, look into older backups with --before=${only.started.toISOString()}`,
   ];
