@@ -59,12 +59,12 @@ function areEmpty(lists: readonly NameList[]): boolean {
   return lists.every(({ entries }) => entries.length === 0);
 }
 
-function orMissing({ path }: Walk, lists: readonly NameList[]): Listed {
+function orMissing({ path }: Walk, lists: readonly NameList[], problem = 'is not in the backup'): Listed {
   if (!areEmpty(lists)) return { lists };
   const hint =
     'Check the path: browse lists each part of it, beginning without a path. Write a secret as for bao kv get, without data/. ' +
     'If it was removed earlier, choose an older backup with --before.';
-  return { lists, failure: { code: 'object-missing', message: `${path}: is not in the backup`, hint } };
+  return { lists, failure: { code: 'object-missing', message: `${path}: ${problem}`, hint } };
 }
 
 async function mountsOf(backup: OpenedBackup, namespace: string): Promise<MountInBackup[]> {
@@ -195,7 +195,8 @@ async function namesInOther(walk: Walk, mount: MountInBackup, folder: string): P
     return folder === '' ? { lists } : { lists, failure: unlisted(walk, mount, known) };
   }
   const lists = await itemLists(walk, mount, kinds, folder);
-  if (below.length === 0) return orMissing(walk, lists);
+  // The folder may have more than its kinds know, such as certificates that are not revoked.
+  if (below.length === 0) return orMissing(walk, lists, `is none of the ${nounsOf(kinds)} in the backup`);
   if (areEmpty(lists)) return { lists, note: `The backup has no ${nounsOf(kinds, 'disjunction')} there.` };
   return folder === '' ? { lists, note: `Only ${nounsOf(kinds)} are listed there.` } : { lists };
 }

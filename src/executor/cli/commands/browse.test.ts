@@ -146,7 +146,7 @@ test.each([
   ['secret/app/db/below', 25, 'is not in the backup'],
   ['plain/none', 25, 'is not in the backup'],
   ['auth/none/role', 25, 'is not in the backup'],
-  ['sys/policies/acl/read', 25, 'is not in the backup'],
+  ['sys/policies/acl/read', 25, 'is none of the policies in the backup'],
   ['teams/totp/keys/a', 2, 'the contents of teams/totp/, of type totp, cannot be listed'],
   ['sys/audit', 2, 'only the policies and password policies of sys/ can be listed'],
   ['locked/plain', 15, 'the namespace locked/ is locked'],
