@@ -5,6 +5,7 @@ import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { sendOnCue, type CuedInput } from './cued-input.ts';
+import { withoutTakenLines, type TakeLine } from './taken-lines.ts';
 
 /** Milliseconds after which a kubectl that has written to stderr and still runs is taken to wait for the user. */
 const PROMPT_DELAY = 2_000;
@@ -27,11 +28,13 @@ export async function readKubectl(args: readonly string[], signal: AbortSignal):
 /**
  * Runs kubectl and collects what it writes. The prompt of a credential plugin is also shown.
  * @param input what it reads, instead of our standard input
+ * @param takeLine gets the lines of JSON in its errors at once. Those that it accepts are neither shown nor collected
  */
 export async function runKubectl(
   args: readonly string[],
   signal: AbortSignal,
   input?: string | CuedInput,
+  takeLine?: TakeLine,
 ): Promise<{ readonly code: number; readonly output: string; readonly errors: string }> {
   const child =
     input === undefined
@@ -41,9 +44,10 @@ export async function runKubectl(
   const stdin = child.stdin?.on('error', () => undefined);
   if (typeof input === 'string') stdin?.end(input);
   const { stdout } = child;
-  const hidePrompts = showPrompts(child.stderr);
+  const stderr = takeLine === undefined ? child.stderr : withoutTakenLines(child.stderr, takeLine);
+  const hidePrompts = showPrompts(stderr);
   const errors: string[] = [];
-  child.stderr.on('data', (chunk: string) => errors.push(chunk));
+  stderr.on('data', (chunk: string) => errors.push(chunk));
   try {
     const printed = stdin && typeof input === 'object' ? sendOnCue({ stdin, stdout }, input) : text(stdout);
     const [output, code] = await Promise.all([printed, exitCodeOf(child, signal)]);

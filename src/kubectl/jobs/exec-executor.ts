@@ -12,6 +12,7 @@ import { EXECUTOR, executorIn } from '../../health/job-failure.ts';
 import type { Access } from '../connection/access.ts';
 import type { CuedInput } from '../connection/cued-input.ts';
 import { runKubectl } from '../connection/kubectl.ts';
+import type { TakeLine } from '../connection/taken-lines.ts';
 import { choiceHint } from '../state/candidates.ts';
 import { findRehearsalCronJob } from '../state/cron-jobs.ts';
 import { adHocJob, stampOf, withCommand, withJob } from './ad-hoc-job.ts';
@@ -41,6 +42,8 @@ export interface ExecOptions extends Progress, CopyFlag {
   readonly commandFor: ChoiceView['commandFor'];
   /** Takes a snapshot of the live data, for a command that asks for one. */
   readonly liveSnapshot?: CuedInput['rest'] | undefined;
+  /** Takes the lines in which the command reports its progress, while it runs. */
+  readonly takeProgress?: TakeLine;
 }
 
 /**
@@ -55,7 +58,7 @@ export async function execInSandboxPod(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   [command, ...args]: readonly [string, ...string[]],
-  { log, signal, copy, unsealKeys, sandbox, commandFor, liveSnapshot }: ExecOptions,
+  { log, signal, copy, unsealKeys, sandbox, commandFor, liveSnapshot, takeProgress }: ExecOptions,
 ): Promise<ReportedResult> {
   const cronJob = await findRehearsalCronJob(access, cluster);
   // The name of a Job has at most 63 characters.
@@ -74,7 +77,7 @@ export async function execInSandboxPod(
       const target = ['exec', pod, ...stdin, `--container=${EXECUTOR}`, ...access.flags, '--', ...PROGRAM];
       // Keep the report out of the pod's termination message.
       const flags = ['--output=json', '--report-file=/dev/null', ...file];
-      const ended = await runKubectl([...target, command, ...flags, ...args], signal, input);
+      const ended = await runKubectl([...target, command, ...flags, ...args], signal, input, takeProgress);
       const report = readReport(ended.output);
       for (const text of report?.sandboxNotes ?? []) log(note(text));
       return { ...ended, report };
