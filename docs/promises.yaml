@@ -145,6 +145,9 @@ OPEN-2: A backup whose layout the reader does not know is read in a sandbox, wit
 OPEN-3: With another seal, recover and compare ask that seal once for each root key in a run.
 BROWSE-1: browse lists the names in a backup of OpenBao or Vault, never a value, and prints what it prints with --sandbox.
 BROWSE-2: The plugin's browse shows a token only the names that it may list, unless it may read snapshots.
+CHANGES-1: changes shows each change of the values of a secret or policy in the backups of OpenBao or Vault, with the names of the fields and a command that recovers them, and never a value.
+CHANGES-2: changes names each restore and each backup that it cannot read, and never takes such a backup for one that lacks the secret.
+CHANGES-3: The plugin's changes shows a result only to a token that may read the path, whether or not a backup has it.
 PREVIEW-1: A restore changes exactly the engines, auth methods, policies and KV secrets that its preview has named.
 PREVIEW-2: restore --dry-run and compare BACKUP live show the same preview, from one snapshot that is not stored, and never a value.
 PREVIEW-3: A preview that fails says why, and stops neither a dry run nor a restore.

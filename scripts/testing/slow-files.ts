@@ -41,6 +41,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/reader/large.test.ts': 3,
   'integration/reader/oracle.test.ts': 5,
   'integration/recover/lost.test.ts': 5,
+  'integration/recover/changes.test.ts': 4,
   'integration/executor/snapshot-source.test.ts': 6,
   'integration/executor/released-backups.test.ts': 'always',
   'integration/executor/restore.test.ts': 7,

@@ -8,6 +8,7 @@ import { causesOf, traceRequests } from '../base/verbose.ts';
 import { backupCommand } from './commands/backup.ts';
 import { browseCommand } from './commands/browse.ts';
 import { cardCommand } from './commands/card.ts';
+import { changesCommand } from './commands/changes.ts';
 import { compareCommand } from './commands/compare.ts';
 import type { Context } from './commands/context.ts';
 import { doctorCommand } from './commands/doctor.ts';
@@ -35,6 +36,7 @@ const COMMANDS = [
   logsCommand,
   doctorCommand,
   browseCommand,
+  changesCommand,
   recoverCommand,
   compareCommand,
   rescueCommand,

@@ -12,6 +12,7 @@ export const COMMANDS: ReadonlyMap<string, () => Promise<Command>> = new Map([
   ['verify', async () => readsAsOf((await import('./commands/verify.ts')).verifyCommand)],
   ['rehearse', async () => readsAsOf((await import('./commands/rehearse.ts')).rehearseCommand)],
   ['browse', async () => readsAsOf((await import('./commands/browse.ts')).browseCommand)],
+  ['changes', async () => readsAsOf((await import('./commands/changes.ts')).changesCommand)],
   ['recover', async () => readsAsOf((await import('./commands/recover.ts')).recoverCommand)],
   ['compare', async () => readsAsOf((await import('./commands/compare.ts')).compareCommand)],
   ['restore', async () => readsAsOf((await import('./commands/restore.ts')).restoreCommand)],

@@ -109,8 +109,8 @@ export const SETTINGS_TOPICS: readonly SettingsTopic[] = [
     summary: 'how a backup is opened: --seal-file, --unseal-keys-file',
     details:
       'A backup opens with the seal or the unseal keys of the cluster that made it. rehearse restores it into a sandbox: a temporary ' +
-      'OpenBao without a network, which needs Linux and the program of the server. browse, recover and compare decrypt it themselves. ' +
-      'They need that program only for a seal other than static or Shamir, for data in an unknown layout, and with --sandbox.',
+      'OpenBao without a network, which needs Linux and the program of the server. browse, changes, recover and compare decrypt it ' +
+      'themselves. They need that program only for a seal other than static or Shamir, for data in an unknown layout, and with --sandbox.',
     settings: OPEN_SETTINGS,
   }),
   topicOf({

@@ -8,7 +8,7 @@ import { aManifest } from '../../archive/testing/manifest.ts';
 import { contentsOf, DAY } from '../../history/testing/days.ts';
 import { LOCATION } from './backups.ts';
 
-/** A store in a temporary folder, for commands that judge manifests and read no snapshot. */
+/** A store in a temporary folder, for commands. The backups of `add` have no real snapshot. */
 export class Folder implements Disposable {
   readonly path = mkdtempSync(join(tmpdir(), 'backups-'));
   /** The flags that name it. */
@@ -53,7 +53,7 @@ export class Folder implements Disposable {
   }
 
   /** Stores an object, at a time that is not later than now. */
-  put(key: string, text: string, time = new Date()): void {
+  put(key: string, text: string | Buffer, time = new Date()): void {
     const path = join(this.path, key);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text);

@@ -28,6 +28,8 @@ export interface SecretSettings extends Settings {
   readonly customMetadata?: Readonly<Record<string, string>> | undefined;
   /** The number of the first version that is left; 1 by default. */
   readonly firstVersion?: number | undefined;
+  /** When the secret was created; by default with that version. */
+  readonly created?: string | undefined;
 }
 
 /** Where a folder of metadata is stored, and the keys of the names in it. */
@@ -175,7 +177,7 @@ function keyMetadata(name: string, versions: readonly Version[], settings: Secre
     ...states,
     numberField(3, firstVersion + versions.length - 1),
     numberField(4, firstVersion > 1 ? firstVersion : 0),
-    timeField(5, versions[0]?.created ?? WRITTEN_AT),
+    timeField(5, settings.created ?? versions[0]?.created ?? WRITTEN_AT),
     timeField(6, versions.at(-1)?.created ?? WRITTEN_AT),
     numberField(7, settings.maxVersions),
     numberField(8, settings.casRequired),

@@ -1,0 +1,140 @@
+/** Reads one path in backup after backup. */
+import { isDeepStrictEqual } from 'node:util';
+import type { ChangesProgress, Followed, UnreadBackup } from '../../../api/changes.ts';
+import { problemOf, withKey } from '../../../archive/backup-names.ts';
+import { UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
+import { asFailure, type Failure, type FailureCode } from '../../../base/failure.ts';
+import { isUnloadable } from '../../../sandbox/unloadable.ts';
+import { sight, type Sighting } from '../../inspect/sighting.ts';
+import { isDamage } from '../../repository/object-faults.ts';
+import type { WithBackup } from '../open-backup.ts';
+import type { Route, Stop } from './backups.ts';
+import { changesIn, type Seen } from './timeline.ts';
+
+/** What following a path works with. */
+export interface FollowInput {
+  readonly route: Route;
+  readonly since?: Date | undefined;
+  readonly withBackup: WithBackup;
+  /** Whether retention has deleted a backup since the listing. */
+  readonly isGone: (key: string) => Promise<boolean>;
+  readonly onProgress: (progress: ChangesProgress) => void;
+  /** Called for each backup that is whole, but cannot be opened here. */
+  readonly onNotOpened?: (failure: Failure) => void;
+}
+
+/** A backup from before a rekey, a rotation or a migration needs other keys, and one with an unknown layout needs a sandbox. */
+const NOT_OPENED: ReadonlySet<FailureCode> = new Set(['config', 'rehearsal-failed']);
+
+/**
+ * Finds the changes at a path. It reads the newest backup first, since that shows at once if the keys or the path are wrong.
+ * @param path from the root namespace, as `secretPath` returns it
+ * @throws {Failure} of the store or the machine, and of the keys unless they have opened a newer backup
+ */
+export async function follow(input: FollowInput, path: string): Promise<Followed> {
+  const { route, since, onProgress } = input;
+  const reader = new PathReader(input, path);
+  const seen: Seen[] = [];
+  for (const [at, stop] of route.stops.toReversed().entries()) {
+    onProgress({ backup: stop.manifest.key, number: at + 1, total: route.stops.length });
+    seen.push({ ...stop, sighting: await reader.read(stop) });
+    if (reader.refusal !== undefined) break;
+  }
+  seen.reverse();
+  const read = seen.filter(({ sighting }) => sighting !== undefined);
+  const sightings = [...new Set(read.flatMap(({ sighting }) => sighting ?? []))];
+  return {
+    result: {
+      path,
+      onlyWithMount: sightings.findLast(({ onlyWithMount }) => onlyWithMount)?.onlyWithMount,
+      changes: changesIn(seen, since),
+      backups: read.map(({ manifest: { key, finished }, isDiscarded }) => ({
+        backup: key,
+        time: finished.toISOString(),
+        isDiscarded: isDiscarded || undefined,
+      })),
+      unread: [...route.unusable, ...reader.unread].toSorted((a, b) => (a.backup < b.backup ? -1 : 1)),
+      otherCluster: route.otherCluster,
+    },
+    refusal: reader.refusal,
+    isFolder: sightings.some(({ isFolder }) => isFolder),
+    ...placesOf(sightings),
+  };
+}
+
+/** Where the backups have the path. If none has, where the last one would have it. */
+function placesOf(sightings: readonly Sighting[]): Pick<Followed, 'locations' | 'readPaths'> {
+  const found = sightings.filter(({ versions }) => versions.length > 0);
+  const served = sightings.filter(({ location, readPath }) => location ?? readPath);
+  const places = found.length > 0 ? found : served.slice(-1);
+  const locations = places.flatMap(({ location }) => location ?? []);
+  return {
+    locations: [...new Map(locations.map((each) => [JSON.stringify(each), each])).values()],
+    readPaths: [...new Set(places.flatMap(({ readPath }) => readPath ?? []))],
+  };
+}
+
+/** Reads a path in backups, and keeps only one copy of what several have. */
+class PathReader {
+  readonly unread: UnreadBackup[] = [];
+  /** Set if the newest backup with a mount at the path shows that it cannot be followed. */
+  refusal: Sighting['refusal'];
+  readonly #input: FollowInput;
+  readonly #path: string;
+  /** By their JSON. */
+  readonly #values = new Map<string, Values>();
+  #last: Sighting | undefined;
+  #hasOpened = false;
+  #mayExist = false;
+
+  constructor(input: FollowInput, path: string) {
+    this.#input = input;
+    this.#path = path;
+  }
+
+  /** Undefined if the backup does not show whether it has the path. */
+  async read({ manifest }: Stop): Promise<Sighting | undefined> {
+    const path = this.#path;
+    const found = await this.#input
+      .withBackup(manifest, { kind: 'secret', path }, (backup) => {
+        this.#hasOpened = true;
+        return sight(backup, path);
+      })
+      .catch((error: unknown) => this.#passOver(manifest.key, error));
+    if (found === undefined) return undefined;
+    if ('closed' in found) {
+      this.unread.push({ backup: manifest.key, code: found.closed.code, problem: found.closed.message });
+      return undefined;
+    }
+    if (!this.#mayExist) this.refusal = found.refusal;
+    this.#mayExist ||= found.mountId !== undefined;
+    if (!isDeepStrictEqual(found, this.#last)) {
+      const versions = found.versions.map((each) => ({ ...each, values: this.#shared(each.values) }));
+      this.#last = { ...found, versions };
+    }
+    return this.#last;
+  }
+
+  #shared(values: Values | undefined): Values | undefined {
+    if (values === undefined) return undefined;
+    const json = JSON.stringify(values);
+    if (!this.#values.has(json)) this.#values.set(json, values);
+    return this.#values.get(json);
+  }
+
+  async #passOver(key: string, error: unknown): Promise<undefined> {
+    const failure = asFailure(error);
+    if (!isOfBackup(failure)) {
+      if (!this.#hasOpened) throw error;
+      if (!NOT_OPENED.has(failure.code)) throw withKey(key, failure);
+      this.#input.onNotOpened?.(failure);
+    }
+    if (failure.code === 'object-missing' && (await this.#input.isGone(key))) return undefined;
+    this.unread.push({ backup: key, code: failure.code, problem: problemOf(failure, key) });
+    return undefined;
+  }
+}
+
+function isOfBackup(failure: Failure): boolean {
+  return isDamage(failure) || isUnloadable(failure) || failure instanceof UnreadableEntry;
+}
