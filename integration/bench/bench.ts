@@ -14,6 +14,7 @@ import { bundlePrograms } from '../../scripts/bundle.ts';
 import { ensureEngine } from '../../scripts/engine.ts';
 import { step } from '../../scripts/progress.ts';
 import { script } from '../../scripts/script.ts';
+import { benchChanges } from './changes.ts';
 import { benchCopies } from './copies.ts';
 import { benchHistory } from './history.ts';
 import type { Usage } from './measure.ts';
@@ -61,7 +62,7 @@ async function main(): Promise<void> {
   };
   const machine = `${cpus().length} × ${cpus()[0]?.model ?? 'unknown'}, load ${loadavg()[0]?.toFixed(1)}`;
   process.stdout.write(`Node ${process.version}, ${IMAGES.openbao}, ${machine}\n`);
-  for (const section of [benchStart, benchTransfers, benchReading, benchCopies, benchHistory])
+  for (const section of [benchStart, benchTransfers, benchReading, benchChanges, benchCopies, benchHistory])
     await section(bench);
 }
 
