@@ -5,12 +5,8 @@ import { beforeAll, expect, test } from '@jest/globals';
 import type { RecoveredSecret } from '../../src/api/recovered.ts';
 import { asFailure, sentence } from '../../src/base/failure.ts';
 import type { Words } from '../../src/base/words.ts';
-import {
-  recoverFolderInto,
-  recoverInto,
-  type BackupSource,
-  type RecoverOptions,
-} from '../../src/kubectl/commands/recover.ts';
+import { recoverInto } from '../../src/kubectl/commands/recover-into.ts';
+import type { BackupSource, RecoverOptions } from '../../src/kubectl/commands/recover-search.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { encryptorFor } from '../../src/recovery/envelope.ts';
 import { ExecutorHarness } from '../executor/harness.ts';
@@ -80,17 +76,11 @@ async function plugin(source: BackupSource, path: string, options: RecoverOption
   const node = new OpenBaoNode({ timeout: 30_000 }, live().addresses[0] ?? '');
   const lines: string[] = [];
   const terminal = { process, signal, log: (line: Words) => void lines.push(String(line)) };
-  const args = [
-    { node, token: admin, namespace: '', signal },
-    source,
-    { path, yes: true, ...options },
-    terminal,
-  ] as const;
-  const failure = await (
-    options.recursive === true
-      ? recoverFolderInto(...args).then((outcome) => outcome.failure)
-      : recoverInto(...args).then(() => undefined)
-  ).catch(asFailure);
+  const server = { node, token: admin, namespace: '', signal };
+  const failure = await recoverInto(server, source, { path, yes: true, ...options }, terminal).then(
+    (outcome) => outcome.failure,
+    asFailure,
+  );
   node.close();
   return { exit: failure?.exitCode ?? 0, output: [...lines, failure ? sentence(failure) : ''].join('\n') };
 }

@@ -5,10 +5,12 @@ import { expect, test } from '@jest/globals';
 import type { Found, RecoveredFolder } from '../../src/api/recovered-folder.ts';
 import { asFailure, Failure, sentence } from '../../src/base/failure.ts';
 import { parseExactJson } from '../../src/base/json.ts';
+import type { CommandInput } from '../../src/executor/cli/command.ts';
 import { runRecover } from '../../src/executor/cli/commands/recover.ts';
 import { sandboxBackup } from '../../src/executor/inspect/sandbox-backup.ts';
 import { searchFolder } from '../../src/executor/operations/recover/recover.ts';
-import { recoverFolderInto, type RecoverOptions } from '../../src/kubectl/commands/recover.ts';
+import { recoverInto } from '../../src/kubectl/commands/recover-into.ts';
+import type { RecoverOptions } from '../../src/kubectl/commands/recover-search.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { keysIn } from '../../src/recovery/kv-path.ts';
 import type { LiveServer } from '../../src/recovery/live/server.ts';
@@ -94,8 +96,8 @@ async function recover(
   const runExecutor = async (args: readonly string[]) => {
     const given = { for: args[1]?.slice('--for='.length), envelope: 'jwe' };
     const result = (args.includes('--backup=saved.snap') && saved) || found;
-    return (await runRecover({ argument: path, options: given, env: {} }, () => Promise.resolve(result)))
-      .data;
+    const input = { argument: path, options: given, env: {} } as unknown as CommandInput;
+    return (await runRecover(input, () => Promise.resolve(result))).data;
   };
   const [stdin, stderr] = [
     Object.assign(new PassThrough(), { isTTY: atPrompt !== undefined }),
@@ -106,10 +108,10 @@ async function recover(
     beforeRequest?.(method, target);
     return bao().node.request(method, target, rest);
   };
-  const { report, failure } = await recoverFolderInto(
+  const { report, failure } = await recoverInto(
     { node: { request, address: 'live' }, token, namespace: '', signal },
     { runExecutor },
-    { path, yes: atPrompt === undefined, ...options },
+    { path, recursive: true, yes: atPrompt === undefined, ...options },
     {
       process: { stdin, stderr, env: {} } as unknown as NodeJS.Process,
       signal,
@@ -117,7 +119,11 @@ async function recover(
     },
   ).catch((error: unknown) => ({ report: undefined, failure: asFailure(error) }));
   if (failure !== undefined) lines.push(sentence(failure));
-  return { exit: failure?.exitCode ?? 0, output: lines.join('\n'), ...(report && { report }) };
+  return {
+    exit: failure?.exitCode ?? 0,
+    output: lines.join('\n'),
+    ...(report && { report: report as FolderReport }),
+  };
 }
 
 async function tokenWith(name: string, paths: Record<string, string[]>): Promise<string> {

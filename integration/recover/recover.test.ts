@@ -4,12 +4,14 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { namespaceIn } from '../../src/recovery/kv-path.ts';
 import { messageOf, sentence, type Failure } from '../../src/base/failure.ts';
 import { Random } from '../../src/base/testing/oracle.ts';
+import type { CommandInput } from '../../src/executor/cli/command.ts';
 import { runRecover } from '../../src/executor/cli/commands/recover.ts';
 import { compareContents, contentsOf } from '../../src/executor/inspect/compare.ts';
 import type { OpenedBackup } from '../../src/archive/opened-backup.ts';
 import { sandboxBackup } from '../../src/executor/inspect/sandbox-backup.ts';
 import { searchSecret } from '../../src/executor/operations/recover/recover.ts';
-import { recoverInto, type RecoverOptions } from '../../src/kubectl/commands/recover.ts';
+import { recoverInto } from '../../src/kubectl/commands/recover-into.ts';
+import type { RecoverOptions } from '../../src/kubectl/commands/recover-search.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import type { BackupManifest } from '../../src/archive/manifest.ts';
 import { targetEnv } from '../executor/program.ts';
@@ -199,7 +201,7 @@ function executor(
   env = {},
 ): ReturnType<typeof runRecover> {
   const backups = [{ manifest: { key: 'the-backup', started: new Date() } as BackupManifest, skipped: [] }];
-  return runRecover({ argument, options, env }, (path) =>
+  return runRecover({ argument, options, env } as CommandInput, (path) =>
     searchSecret(
       { backups, withBackup: (_manifest, _scope, read) => read(restored), log: () => undefined },
       path,

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { SecretLocation } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
+import { folderNames } from '../../base/paths.ts';
 import { engineOf } from '../../api/kv-engine.ts';
 import { type KvPath } from '../kv-path.ts';
 import { ignoreForbidden } from './permissions.ts';
@@ -12,12 +13,10 @@ const mountSchema = z.object({
   options: z.record(z.string(), z.string()).nullish(),
 });
 const mountAtSchema = z.object({ data: mountSchema.extend({ path: z.string() }) });
-const mountsSchema = z.object({ data: z.object({ secret: z.record(z.string(), mountSchema) }) });
-const tablesSchema = z.object({
-  data: mountsSchema.shape.data.extend({ auth: z.record(z.string(), z.unknown()) }),
-});
+const tableSchema = z.record(z.string(), mountSchema);
+const mountsSchema = z.object({ data: z.object({ secret: tableSchema, auth: tableSchema.default({}) }) });
 
-/** A secrets engine of the live server. */
+/** A secrets engine of the live server. The path and the type of an auth method begin with `auth/`. */
 export type LiveEngine = z.output<typeof mountAtSchema>['data'];
 
 /** Reads the mounts that the token may use. A missing mount gives a 403 too. */
@@ -36,22 +35,59 @@ export async function engineAt(
 }
 
 /**
- * The engines of a namespace that the token may use.
+ * The secrets engines and auth methods of a namespace that the token may use.
  * @returns undefined if it does not reach the namespace. Requests to one that is gone go to a secrets engine with its name, if there is one.
  */
 export async function liveEngines(live: LiveServer, namespace: string): Promise<LiveEngine[] | undefined> {
-  const mounts = mountsSchema.safeParse(await readUiMounts(live, namespace)).data?.data.secret;
-  return mounts && Object.entries(mounts).map(([path, mount]) => ({ ...mount, path }));
+  const mounts = mountsSchema.safeParse(await readUiMounts(live, namespace)).data?.data;
+  if (mounts === undefined) return undefined;
+  return [
+    ...Object.entries(mounts.secret).map(([path, mount]) => ({ ...mount, path })),
+    ...Object.entries(mounts.auth).map(([path, mount]) => ({
+      ...mount,
+      path: `auth/${path}`,
+      type: `auth/${mount.type ?? ''}`,
+    })),
+  ];
+}
+
+/** What a path means on the live server. */
+export interface LivePath {
+  /** With a trailing slash; empty for the root namespace. */
+  readonly namespace: string;
+  /** Undefined if nothing is mounted there that the token may use. */
+  readonly mount: LiveEngine | undefined;
+  /** The path below the mount, or below the namespace if there is no mount. */
+  readonly rest: string;
+}
+
+/**
+ * Splits a path as the live server routes it.
+ * @param path from the root namespace, without slashes at its ends. It lies in the user's namespace.
+ */
+export async function resolvePath(live: LiveServer, path: string): Promise<LivePath> {
+  const below = folderNames(`${path}/`)
+    .map((folder) => `${folder}/`)
+    .filter((folder) => folder.length > live.namespace.length);
+  let namespace = live.namespace;
+  // A token may reach its own namespace, but not those above it.
+  for (const candidate of [namespace, ...below]) {
+    const engines = await liveEngines(live, candidate);
+    if (engines === undefined) continue;
+    namespace = candidate;
+    const mount = engines.find((each) => `${path}/`.startsWith(candidate + each.path));
+    if (mount !== undefined) return { namespace, mount, rest: path.slice((namespace + mount.path).length) };
+  }
+  return { namespace, mount: undefined, rest: path.slice(namespace.length) };
 }
 
 /** The paths from the root namespace of the secrets engines and auth methods in a namespace that the token may use. */
 export async function usableMounts(live: LiveServer, namespace: string): Promise<Set<string>> {
-  const response = await readUiMounts(live, namespace).catch((error: unknown) => {
+  const mounts = await liveEngines(live, namespace).catch((error: unknown) => {
     if (!isOfClosed(error, namespace)) throw error;
+    return undefined;
   });
-  const { secret = {}, auth = {} } = tablesSchema.safeParse(response).data?.data ?? {};
-  const paths = [...Object.keys(secret), ...Object.keys(auth).map((path) => `auth/${path}`)];
-  return new Set(paths.map((path) => namespace + path));
+  return new Set(mounts?.map(({ path }) => namespace + path));
 }
 
 /** A namespace that is deleted, sealed or locked shows no mounts. */

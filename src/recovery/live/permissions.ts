@@ -21,6 +21,12 @@ export interface Permissions {
   readonly requireRead: (path: string, shown: string) => Promise<void>;
 }
 
+/** The live server, and what the user's token may do there. */
+export interface LiveSession {
+  readonly live: LiveServer;
+  readonly permissions: Permissions;
+}
+
 /** For `catch`: turns a 403 into undefined. */
 export function ignoreForbidden(error: unknown): undefined {
   if (error instanceof Failure && error.code === 'server-forbidden') return undefined;

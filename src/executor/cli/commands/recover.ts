@@ -1,21 +1,10 @@
-import { doubtAboutSecret, flagsFor, withholdDoubtful, type CommandFor } from '../../../recovery/doubts.ts';
-import { describeWriteBack } from '../../../recovery/kv-commands.ts';
-import { namespaceIn, secretPath } from '../../../recovery/kv-path.ts';
-import { chooseVersion, describeSecret, warningsAbout } from '../../../recovery/versions.ts';
-import type { Found, RecoveredFolder } from '../../../api/recovered-folder.ts';
-import { requireFolderFlags, type FolderFlags } from '../../../recovery/recover-folder.ts';
+import type { Found } from '../../../api/recovered-folder.ts';
 import { Failure, type FailureCode } from '../../../base/failure.ts';
-import { writePrivateFile } from '../../../base/new-file.ts';
-import type { BackupOpener, WithBackup } from '../../operations/open-backup.ts';
-import { searchFolder, searchSecret } from '../../operations/recover/recover.ts';
-import { backupsToSearch, findPreRestore } from '../../operations/recover/backups.ts';
-import { rollbackOf } from '../../operations/recover/discarded.ts';
-import type { Catalogue } from '../../repository/catalogue.ts';
-import type { SearchInput } from '../../operations/recover/search.ts';
-import { LATEST } from '../../repository/select.ts';
+import { flagsFor, withholdDoubtful, type CommandFor } from '../../../recovery/doubts.ts';
+import { namespaceIn, secretPath } from '../../../recovery/kv-path.ts';
+import { requireFolderFlags, type FolderFlags } from '../../../recovery/recover-folder.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { candidatesOf, openSource } from '../backup-source.ts';
 import { repeatWith } from '../choice.ts';
 import {
   LOCATION_SETTINGS,
@@ -26,7 +15,9 @@ import {
   type CommandInput,
   type CommandResult,
 } from '../command.ts';
-import { ifUnloadable } from '../with-backup.ts';
+import { runRecoverFolder } from './recover-folder.ts';
+import { searchOf, type Search } from './recover-search.ts';
+import { runRecoverSecret } from './recover-secret.ts';
 
 /** `recover`: gets a secret or a folder out of a backup. */
 export const recoverCommand: Command = {
@@ -104,7 +95,7 @@ export const recoverCommand: Command = {
         'backup-executor recover secret/ --recursive --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --token-file admin.token',
     },
   ],
-  asks: (options) => options.recursive === true && options.file === undefined,
+  asks: writesToServer,
   run: async (input) => {
     const flags = input.options as FolderFlags;
     requireFolderFlags(flags);
@@ -114,27 +105,13 @@ export const recoverCommand: Command = {
       });
     }
     const opener = backupOpener(input);
-    const search = (path: string): Promise<Found> => searchSource(input, opener, path);
-    if (flags.recursive !== true || input.options.for !== undefined)
-      return withNotesOf(opener, await runRecover(input, search, repeated(input)));
-    const path = secretPath(namespaceIn(input.env), input.argument);
-    // Only this needs the client of the live server.
-    const { runRecoverFolder } = await import('./recover-folder.ts');
-    const find = async (): Promise<RecoveredFolder> => {
-      const result = await search(path);
-      if ('folder' in result) return result.folder;
-      throw failureOf(result);
-    };
-    const searchIn = (backup: string): Promise<Found> =>
-      searchSource(
-        { ...input, options: { ...input.options, backup, before: undefined, fallback: undefined } },
-        opener,
-        path,
-      );
-    const result = await runRecoverFolder(input, flags, find, { searchIn, commandFor: repeated(input) });
-    return withNotesOf(opener, result);
+    return withNotesOf(opener, await runRecover(input, searchOf(input, opener), repeated(input)));
   },
 };
+
+function writesToServer({ recursive, file }: CommandInput['options']): boolean {
+  return recursive === true && file === undefined;
+}
 
 /** The user's command with a choice. */
 function repeated(input: CommandInput): CommandFor {
@@ -145,42 +122,43 @@ function repeated(input: CommandInput): CommandFor {
   };
 }
 
-function failureOf(result: Found): Failure {
-  if (!('miss' in result)) return new Failure('internal', 'the search has found another kind of entry');
-  const { code, message, hint } = result.miss.failure;
-  return new Failure(code as FailureCode, message, { hint });
-}
-
 /**
- * Reads the command line of `recover`, and presents what `search` finds. A doubt about the value is the failure of the result.
- * @throws {Failure} `config`, or why the secret was not found
+ * Searches for the path of a command line, and hands what it finds to the code for that sort of result.
+ * @throws {Failure} `config`, or why the path was not found
  */
 export async function runRecover(
-  { argument, options, env }: Pick<CommandInput, 'argument' | 'options' | 'env'>,
-  search: (path: string) => Promise<Found>,
+  input: CommandInput,
+  search: Search,
   commandFor = flagsFor,
 ): Promise<CommandResult> {
-  if (typeof options.for === 'string') {
-    requireJwe(options.envelope);
-    const { encryptorFor } = await import('../../../recovery/envelope.ts');
-    const encrypt = await encryptorFor(options.for);
-    // The plugin has applied its user's namespace. A miss is encrypted too: the plugin decides who may see it.
-    const envelope = await encrypt(withholdDoubtful(await search(secretPath('', argument)), options));
-    return { data: { envelope }, text: 'Add --output=json to get the secret.' };
-  }
-  const result = await search(secretPath(namespaceIn(env), argument));
-  if (!('secret' in result)) throw failureOf(result);
-  const { secret } = result;
-  const { file } = options;
-  const version = chooseVersion(secret, options.secretVersion);
-  const notes = warningsAbout(secret);
-  const data = { recovered: { key: secret.backup }, ...(notes.length > 0 && { notes }) };
-  const shown = describeSecret(secret);
-  const failure = doubtAboutSecret(secret, options, commandFor);
-  if (failure !== undefined) return { data, text: shown, failure };
-  if (typeof file !== 'string') return { data, text: `${shown}\n\nTo get the values, add --file=NEW-FILE.` };
-  writePrivateFile(file, version.data);
-  return { data, text: `${shown}\n\n${file}: written.\n${describeWriteBack(secret, file)}` };
+  const { argument, options, env } = input;
+  // The plugin has applied its user's namespace.
+  if (typeof options.for === 'string')
+    return encryptForPlugin(options.for, options, () => search(secretPath('', argument)));
+  const path = secretPath(namespaceIn(env), argument);
+  // Only a write needs the client of the live server.
+  const withLive = writesToServer(options)
+    ? (await import('../live-server.ts')).liveServerOf(input)
+    : undefined;
+  const found = await search(path);
+  const run = { input, withLive, commandFor, searchIn: (backup: string) => search(path, backup) };
+  if ('folder' in found) return runRecoverFolder(run, found.folder);
+  if ('secret' in found) return runRecoverSecret(run, found.secret);
+  const { code, message, hint } = found.miss.failure;
+  throw new Failure(code as FailureCode, message, { hint });
+}
+
+/** A miss is encrypted too: the plugin decides who may see it. */
+async function encryptForPlugin(
+  key: string,
+  options: CommandInput['options'],
+  find: () => Promise<Found>,
+): Promise<CommandResult> {
+  requireJwe(options.envelope);
+  const { encryptorFor } = await import('../../../recovery/envelope.ts');
+  const encrypt = await encryptorFor(key);
+  const envelope = await encrypt(withholdDoubtful(await find(), options));
+  return { data: { envelope }, text: 'Add --output=json to get the secret.' };
 }
 
 /** Plugins that do not name a format can neither read JWE nor escape the path that they write to. */
@@ -194,32 +172,4 @@ function requireJwe(format: unknown): void {
       hint: 'Install the plugin of the same version as the executor.',
     },
   );
-}
-
-async function searchSource(input: CommandInput, opener: BackupOpener, path: string): Promise<Found> {
-  const { options, log, signal } = input;
-  const { backup, fallback, secretVersion } = options;
-  await using source = await openSource({ ...input, argument: typeof backup === 'string' ? backup : LATEST });
-  const { repository, reader, selector } = source;
-  const last = typeof fallback === 'string' ? fallback : undefined;
-  const backups = candidatesOf(source, (stored) => backupsToSearch(stored, selector, last, signal), signal);
-  const withBackup: WithBackup = (facts, scope, read) => opener.open({ facts, reader }, scope, read);
-  const findReplaced: SearchInput['findReplaced'] = async (mayHave) =>
-    repository && (await findPreRestore(repository, selector, signal, mayHave));
-  const isNamed = selector.wanted !== LATEST;
-  let history: Catalogue | undefined;
-  const findRolledBack: SearchInput['findRolledBack'] = async ({ key }) => {
-    try {
-      return repository && rollbackOf((history ??= await repository.list(signal)), key);
-    } catch (error) {
-      // A named backup needs no permission to list the bucket.
-      if (isNamed && !signal.aborted) return undefined;
-      throw error;
-    }
-  };
-  const search = { backups, withBackup, findReplaced, findRolledBack, isNamed, log };
-  const version = typeof secretVersion === 'string' ? Number(secretVersion) : undefined;
-  const found: Promise<Found> =
-    options.recursive === true ? searchFolder(search, path) : searchSecret(search, path, version);
-  return await found.catch(ifUnloadable(source, input));
 }

@@ -4,6 +4,7 @@ import { describeCompared } from '../../../recovery/describe-compared.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { BackupManifest } from '../../../archive/manifest.ts';
 import { LATEST } from '../../repository/select.ts';
+import type { CommandInput } from '../../cli/command.ts';
 import { runRecover } from '../../cli/commands/recover.ts';
 import { compareContents, contentsOf } from '../../inspect/compare.ts';
 import { findSecret } from '../../inspect/find-secret.ts';
@@ -147,9 +148,9 @@ test('a damaged backup is named, and the one before it is searched', async () =>
 
 test('an older plugin is refused before a backup is opened', async () => {
   const input = { argument: 'old/thing', options: { for: 'MCowBQYDK2VuAyEA' }, env: {} };
-  await expect(runRecover(input, () => Promise.reject(new Error('searched')))).rejects.toThrow(
-    'plugin is older',
-  );
+  await expect(
+    runRecover(input as unknown as CommandInput, () => Promise.reject(new Error('searched'))),
+  ).rejects.toThrow('plugin is older');
 });
 
 test('a sealed namespace is named, and its secrets do not count as removed', async () => {
@@ -203,7 +204,7 @@ function recoverFrom(contents: (Responses | 'cut')[], path: string, fallback?: n
   const selector = { wanted: LATEST, now: NOW, withoutManifest: false };
   const fallbackKey = fallback === undefined ? undefined : keys[fallback];
   const log: string[] = [];
-  const result = runRecover({ argument: path, options: {}, env: {} }, () =>
+  const result = runRecover({ argument: path, options: {}, env: {} } as CommandInput, () =>
     searchSecret(
       {
         backups: backupsToSearch(repositoryIn(store), selector, fallbackKey, new AbortController().signal),

@@ -7,6 +7,7 @@ import type { Found } from '../../../api/recovered-folder.ts';
 import { UnreadableEntry, type OpenedBackup } from '../../../archive/opened-backup.ts';
 import { asFailure, Failure, sentence } from '../../../base/failure.ts';
 import { createOneTimeKey } from '../../../recovery/envelope.ts';
+import type { CommandInput } from '../../cli/command.ts';
 import { runRecover } from '../../cli/commands/recover.ts';
 import { ago, backup } from '../../testing/backups.ts';
 import { searchSecret } from './recover.ts';
@@ -95,7 +96,7 @@ async function recover(given: readonly (State | string)[], options: Record<strin
   const search = (path: string): Promise<Found> => searchSecret(input, path, version);
   const file = join(folder, `${(files += 1)}.json`);
   const { text, failure } = await runRecover(
-    { argument: 'kv/db', options: { ...options, file }, env: {} },
+    { argument: 'kv/db', options: { ...options, file }, env: {} } as unknown as CommandInput,
     search,
   ).catch((error: unknown) => ({ text: '', failure: asFailure(error) }));
   const output = `${String(text)}\n${failure ? sentence(failure) : ''}`;
@@ -244,7 +245,10 @@ test('RECOVER-7: an older plugin gets a miss in place of a doubtful value', asyn
   const sent = async (versions: string, options = {}) => {
     const { search } = await recover([versions], options);
     const given = { ...options, for: key.publicKey, envelope: 'jwe' };
-    const { data } = await runRecover({ argument: 'kv/db', options: given, env: {} }, search);
+    const { data } = await runRecover(
+      { argument: 'kv/db', options: given, env: {} } as unknown as CommandInput,
+      search,
+    );
     // Released plugins take the first of these that fits, and drop all other fields.
     const released = z.union([
       z.object({ secret: z.looseObject({}) }),

@@ -1,0 +1,50 @@
+import type { Found } from '../../../api/recovered-folder.ts';
+import type { BackupOpener, WithBackup } from '../../operations/open-backup.ts';
+import { backupsToSearch, findPreRestore } from '../../operations/recover/backups.ts';
+import { rollbackOf } from '../../operations/recover/discarded.ts';
+import { searchFolder, searchSecret } from '../../operations/recover/recover.ts';
+import type { SearchInput } from '../../operations/recover/search.ts';
+import type { Catalogue } from '../../repository/catalogue.ts';
+import { LATEST } from '../../repository/select.ts';
+import { candidatesOf, openSource } from '../backup-source.ts';
+import type { CommandInput } from '../command.ts';
+import { ifUnloadable } from '../with-backup.ts';
+
+/** Looks for a path from the root namespace: in one backup, or else in those that the flags select. */
+export type Search = (path: string, backup?: string) => Promise<Found>;
+
+/** The search of a command line. */
+export function searchOf(input: CommandInput, opener: BackupOpener): Search {
+  return (path, backup) => {
+    const only = backup === undefined ? {} : { backup, before: undefined, fallback: undefined };
+    return searchSource({ ...input, options: { ...input.options, ...only } }, opener, path);
+  };
+}
+
+async function searchSource(input: CommandInput, opener: BackupOpener, path: string): Promise<Found> {
+  const { options, log, signal } = input;
+  const { backup, fallback, secretVersion } = options;
+  await using source = await openSource({ ...input, argument: typeof backup === 'string' ? backup : LATEST });
+  const { repository, reader, selector } = source;
+  const last = typeof fallback === 'string' ? fallback : undefined;
+  const backups = candidatesOf(source, (stored) => backupsToSearch(stored, selector, last, signal), signal);
+  const withBackup: WithBackup = (facts, scope, read) => opener.open({ facts, reader }, scope, read);
+  const findReplaced: SearchInput['findReplaced'] = async (mayHave) =>
+    repository && (await findPreRestore(repository, selector, signal, mayHave));
+  const isNamed = selector.wanted !== LATEST;
+  let history: Catalogue | undefined;
+  const findRolledBack: SearchInput['findRolledBack'] = async ({ key }) => {
+    try {
+      return repository && rollbackOf((history ??= await repository.list(signal)), key);
+    } catch (error) {
+      // A named backup needs no permission to list the bucket.
+      if (isNamed && !signal.aborted) return undefined;
+      throw error;
+    }
+  };
+  const search = { backups, withBackup, findReplaced, findRolledBack, isNamed, log };
+  const version = typeof secretVersion === 'string' ? Number(secretVersion) : undefined;
+  const found: Promise<Found> =
+    options.recursive === true ? searchFolder(search, path) : searchSecret(search, path, version);
+  return await found.catch(ifUnloadable(source, input));
+}

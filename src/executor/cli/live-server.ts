@@ -1,0 +1,32 @@
+import { withLeader } from '../../openbao/leader.ts';
+import { login } from '../../openbao/login.ts';
+import { namespaceIn } from '../../recovery/kv-path.ts';
+import { readPermissions, type LiveSession } from '../../recovery/live/permissions.ts';
+import { loginCredentials } from '../config/server-login.ts';
+import { clusterAccess } from '../config/server.ts';
+import type { CommandInput } from './command.ts';
+
+/** Connects to the live server, logs in, does some work there, and logs out. */
+export type WithLiveServer = <T>(work: (session: LiveSession) => Promise<T>) => Promise<T>;
+
+/**
+ * The server that the settings name. This sends no request, so call it before a search, and use the result afterwards.
+ * @throws {Failure} `config` if the address or the credentials are missing
+ */
+export function liveServerOf({ settings, env, log, signal }: CommandInput): WithLiveServer {
+  // The namespace applies to the path, so it must not be reported as ignored.
+  const serverEnv = { ...env, BAO_NAMESPACE: undefined, VAULT_NAMESPACE: undefined };
+  const cluster = clusterAccess(settings, { env: serverEnv, log, needsAddress: true });
+  loginCredentials(settings, env);
+  return (work) =>
+    withLeader(cluster, { signal, mustBeOnly: true, orStandby: true }, async (node) => {
+      // An agent may have replaced the token during the search.
+      const session = await login(node, loginCredentials(settings, env), signal);
+      try {
+        const live = { node, token: session.token, namespace: namespaceIn(env), signal };
+        return await work({ live, permissions: await readPermissions(live) });
+      } finally {
+        await session.end();
+      }
+    });
+}

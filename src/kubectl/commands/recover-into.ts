@@ -1,0 +1,121 @@
+import type { RecoveredFolder } from '../../api/recovered-folder.ts';
+import type { RecoveredSecret, RecoveredVersion } from '../../api/recovered.ts';
+import type { Failure } from '../../base/failure.ts';
+import { doubtAboutSecret, flagsFor } from '../../recovery/doubts.ts';
+import { apiPath, secretPath } from '../../recovery/kv-path.ts';
+import { liveLocation } from '../../recovery/live/mounts.ts';
+import { readPermissions } from '../../recovery/live/permissions.ts';
+import type { LiveServer } from '../../recovery/live/server.ts';
+import {
+  recoverFolder,
+  type FolderOutcome,
+  type FolderRecovery,
+  type FolderReport,
+} from '../../recovery/recover-folder.ts';
+import { writeVersion } from '../../recovery/recover-secret.ts';
+import { chooseVersion, describeSecret } from '../../recovery/versions.ts';
+import type { Progress } from '../jobs/wait-for-job.ts';
+import { failureFor, search, type BackupSource, type RecoverOptions } from './recover-search.ts';
+
+/** The JSON output of `recover` for one secret. It has no values. */
+export interface Recovered extends Omit<
+  RecoveredSecret,
+  | 'versions'
+  | 'metadata'
+  | 'mountId'
+  | 'clusterId'
+  | 'mountRequiresCas'
+  | 'name'
+  | 'isUndisputed'
+  | 'isRestoredSearched'
+> {
+  readonly versions: readonly (Omit<RecoveredVersion, 'data'> & { readonly keys: readonly string[] })[];
+  /** Whether a version was written to the running OpenBao or to a file. */
+  readonly written: boolean;
+}
+
+/** The terminal that `recover` works with. */
+export interface Terminal extends Progress {
+  readonly process: Pick<NodeJS.Process, 'env' | 'stdin' | 'stderr'>;
+}
+
+/** The end of a recovery. */
+export interface Outcome {
+  readonly report: Recovered | FolderReport;
+  readonly failure?: Failure | undefined;
+}
+
+/** What a run works with once its search has found something. */
+interface Run extends FolderRecovery {
+  readonly source: BackupSource;
+  readonly options: RecoverOptions;
+  readonly terminal: Terminal;
+}
+
+/**
+ * Searches for a path, and hands what it finds to the code for that sort of result. Nothing of a backup is shown until the live server
+ * confirms that the token may read it.
+ * @throws {Failure} `server-forbidden` if it may not, whether or not a backup has the path
+ */
+export async function recoverInto(
+  live: LiveServer,
+  source: BackupSource,
+  options: RecoverOptions & { readonly path: string },
+  terminal: Terminal,
+): Promise<Outcome> {
+  const path = secretPath(live.namespace, options.path);
+  const permissions = await readPermissions(live);
+  const found = await search(source, path, options);
+  const run: Run = {
+    live,
+    permissions,
+    source,
+    options,
+    terminal,
+    commandFor: source.commandFor ?? flagsFor,
+    searchIn: (backup) => search(source, path, { ...options, backup, before: undefined }),
+  };
+  if ('folder' in found) return intoFolder(run, found.folder);
+  if ('secret' in found) return { report: await intoSecret(run, found.secret) };
+  throw await failureFor(run, found.miss, path, options);
+}
+
+async function intoFolder(run: Run, folder: RecoveredFolder): Promise<FolderOutcome> {
+  const outcome = await recoverFolder(run, folder, run.options, run.terminal);
+  const { engineAction } = outcome.report;
+  if (outcome.failure === undefined && engineAction !== undefined && folder.name === '')
+    run.source.onEngineRecovered?.(engineAction === 'enable');
+  return outcome;
+}
+
+async function intoSecret(run: Run, secret: RecoveredSecret): Promise<Recovered> {
+  const { live, permissions, options, terminal, commandFor } = run;
+  const { path } = secret;
+  await permissions.requireRead(apiPath(await liveLocation(live, secret), 'data'), path);
+  terminal.log(`\n${describeSecret(secret)}`);
+  const version = chooseVersion(secret, options.secretVersion);
+  const doubt = doubtAboutSecret(secret, options, commandFor);
+  if (doubt !== undefined) throw doubt;
+  const written = await writeVersion({ live, permissions }, secret, version, { ...options, ...terminal });
+  const { namespace, mount, engine, backup, made, damaged, moved, rolledBackTo, destroyedVersion } = secret;
+  const versions = secret.versions.map(({ data, ...one }) => ({ ...one, keys: Object.keys(data) }));
+  return {
+    path,
+    namespace,
+    mount,
+    engine,
+    backup,
+    made,
+    damaged,
+    moved,
+    rolledBackTo,
+    destroyedVersion,
+    unreadableVersions: secret.unreadableVersions,
+    lostIn: secret.lostIn,
+    passedOver: secret.passedOver,
+    created: secret.created,
+    earlier: secret.earlier,
+    versions,
+    written,
+  };
+}

@@ -1,0 +1,90 @@
+/** The plugin's side of the search in backups. */
+import type { Found } from '../../api/recovered-folder.ts';
+import type { Miss } from '../../api/recovered.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
+import type { CommandFor } from '../../recovery/doubts.ts';
+import { createOneTimeKey } from '../../recovery/envelope.ts';
+import { apiPath, folderPath } from '../../recovery/kv-path.ts';
+import { hiddenFolder } from '../../recovery/live/folder-access.ts';
+import { liveLocation } from '../../recovery/live/mounts.ts';
+import type { LiveSession } from '../../recovery/live/permissions.ts';
+import type { LiveServer } from '../../recovery/live/server.ts';
+import type { FolderFlags } from '../../recovery/recover-folder.ts';
+import type { CopyFlag } from '../jobs/use-copy.ts';
+import { failureFrom } from '../jobs/wait-for-job.ts';
+import { asOfFlags, backupFlags, type AsOfFlag, type BackupFlags, type OpenFlags } from './flags.ts';
+
+/** The flags of `recover`. */
+export interface RecoverOptions extends AsOfFlag, BackupFlags, CopyFlag, FolderFlags, OpenFlags {}
+
+/** The backups of a cluster. */
+export interface BackupSource {
+  /** Runs the executor and returns its report. */
+  readonly runExecutor: (args: readonly [string, ...string[]]) => Promise<Readonly<Record<string, unknown>>>;
+  /** While retention is held: name of the last backup that has the lost data. */
+  readonly lastGood?: string | undefined;
+  /** The user's command with a choice that ends a doubt. */
+  readonly commandFor?: CommandFor;
+  /** Called if the search ends without the secret. */
+  readonly onMiss?: () => void;
+  /** Called once a whole engine is back in the live server, with whether it had to be enabled. */
+  readonly onEngineRecovered?: (isNew: boolean) => void;
+}
+
+/**
+ * Lets the executor search the backups, and decrypts its result.
+ * @param path from the root namespace
+ */
+export async function search(source: BackupSource, path: string, options: RecoverOptions): Promise<Found> {
+  const flags = [
+    ...(options.recursive === true ? ['--recursive'] : []),
+    ...searchFlags(options, source),
+    ...(options.secretVersion === undefined ? [] : [`--secret-version=${options.secretVersion}`]),
+    ...asOfFlags(options),
+  ];
+  const key = await createOneTimeKey();
+  // Older executors refuse --envelope at once. They do not escape paths, so they could return another secret.
+  const report = await source
+    .runExecutor(['recover', `--for=${key.publicKey}`, '--envelope=jwe', ...flags, '--', path])
+    .catch((error: unknown) => {
+      if (asFailure(error).code === 'object-missing') source.onMiss?.();
+      throw error;
+    });
+  const sent = await key.decrypt(report.envelope);
+  const result = ('miss' in sent ? sent.withheld : undefined) ?? sent;
+  if ('miss' in result) source.onMiss?.();
+  return result;
+}
+
+function searchFlags(options: RecoverOptions, { lastGood }: BackupSource): string[] {
+  const flags = backupFlags(options);
+  return flags.length === 0 && lastGood !== undefined ? [`--fallback=${lastGood}`] : flags;
+}
+
+/**
+ * The failure for a miss, with only the details that the token may see.
+ * @throws {Failure} `server-forbidden` if it may not read the secret, whether or not a backup has that
+ */
+export async function failureFor(
+  { live, permissions }: LiveSession,
+  miss: Miss,
+  path: string,
+  { recursive }: RecoverOptions,
+): Promise<Failure> {
+  const { failure, readPath, listPath } = await withLivePaths(live, miss);
+  if (listPath !== undefined && (await permissions.allow('list', listPath))) return failureFrom(failure);
+  if (listPath !== undefined && recursive === true) return hiddenFolder(`${path}/`);
+  if (readPath !== undefined) await permissions.requireRead(readPath, path);
+  if (listPath === undefined) return failureFrom(failure);
+  return new Failure('config', `${path}: is not a secret in the backups that were searched`, {
+    hint: 'Give the full path of one secret, or add --recursive for a folder.',
+  });
+}
+
+/** A miss with the API paths that the live server has for it. */
+async function withLivePaths(live: LiveServer, miss: Miss): Promise<Miss> {
+  if (miss.location === undefined) return miss;
+  const location = await liveLocation(live, miss.location);
+  const listPath = miss.listPath && folderPath(location);
+  return { ...miss, readPath: apiPath(location, 'data'), listPath };
+}
