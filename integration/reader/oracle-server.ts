@@ -64,6 +64,11 @@ export class OracleServer implements AsyncDisposable {
     return server;
   }
 
+  /** What an executor needs to reach it, and to open its backups if it has a Shamir seal. */
+  get access(): { readonly container: Container; readonly token: string; readonly keys: readonly string[] } {
+    return { container: this.#container, token: this.#token, keys: this.#enoughShares() };
+  }
+
   /** Its product, version and cluster. */
   health(): Promise<Health> {
     return this.#node.health();

@@ -3,19 +3,15 @@ import { readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import type { RecoveredSecret } from '../../src/api/recovered.ts';
-import { asFailure, sentence } from '../../src/base/failure.ts';
-import type { Words } from '../../src/base/words.ts';
-import { recoverInto } from '../../src/kubectl/commands/recover-into.ts';
 import type { BackupSource, RecoverOptions } from '../../src/kubectl/commands/recover-search.ts';
-import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { encryptorFor } from '../../src/recovery/envelope.ts';
 import { ExecutorHarness } from '../executor/harness.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
+import { runPlugin } from './plugin.ts';
 
-const { signal } = new AbortController();
 const folder = shared(() => Folder.start());
 // To plant what only a fault, or an earlier version of the server, leaves behind.
 const live = shared(() =>
@@ -73,16 +69,13 @@ async function begin(mount: string, version = '2') {
 
 /** Runs the plugin with --yes. */
 async function plugin(source: BackupSource, path: string, options: RecoverOptions) {
-  const node = new OpenBaoNode({ timeout: 30_000 }, live().addresses[0] ?? '');
-  const lines: string[] = [];
-  const terminal = { process, signal, log: (line: Words) => void lines.push(String(line)) };
-  const server = { node, token: admin, namespace: '', signal };
-  const failure = await recoverInto(server, source, { path, yes: true, ...options }, terminal).then(
-    (outcome) => outcome.failure,
-    asFailure,
+  const { exit, output } = await runPlugin(
+    { address: live().addresses[0] ?? '', token: admin },
+    source,
+    path,
+    options,
   );
-  node.close();
-  return { exit: failure?.exitCode ?? 0, output: [...lines, failure ? sentence(failure) : ''].join('\n') };
+  return { exit, output };
 }
 
 async function storedBelow(prefix: string): Promise<string[]> {

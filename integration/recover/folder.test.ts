@@ -1,25 +1,22 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { PassThrough } from 'node:stream';
 import { expect, test } from '@jest/globals';
 import type { Found, RecoveredFolder } from '../../src/api/recovered-folder.ts';
-import { asFailure, Failure, sentence } from '../../src/base/failure.ts';
+import { Failure } from '../../src/base/failure.ts';
 import { parseExactJson } from '../../src/base/json.ts';
 import type { CommandInput } from '../../src/executor/cli/command.ts';
 import { runRecover } from '../../src/executor/cli/commands/recover.ts';
 import { sandboxBackup } from '../../src/executor/inspect/sandbox-backup.ts';
 import { searchFolder } from '../../src/executor/operations/recover/recover.ts';
-import { recoverInto } from '../../src/kubectl/commands/recover-into.ts';
-import type { RecoverOptions } from '../../src/kubectl/commands/recover-search.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { keysIn } from '../../src/recovery/kv-path.ts';
-import type { LiveServer } from '../../src/recovery/live/server.ts';
 import type { FolderReport } from '../../src/recovery/recover-folder.ts';
 import { aManifest } from '../../src/archive/testing/manifest.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
+import { runPlugin, type PluginRun } from './plugin.ts';
 
 const { signal } = new AbortController();
 const files = shared(() => Folder.start());
@@ -76,54 +73,30 @@ async function backUpFolder(path: string): Promise<RecoveredFolder> {
   return found.folder;
 }
 
-interface Run extends RecoverOptions {
+interface Run extends PluginRun {
   readonly token?: string;
   /** What the executor finds with `--backup=saved.snap`. */
   readonly saved?: Found;
-  /** Runs while the prompt is open, and returns what is typed. */
-  readonly atPrompt?: () => Promise<string>;
-  /** Runs before each request to the live server. */
-  readonly beforeRequest?: (method: string, path: string) => void;
 }
 
 /** Runs the plugin with the result of {@link backUp}. */
 async function recover(
   path: string,
   found: Found,
-  { token = bao().token, atPrompt, beforeRequest, saved, ...options }: Run = {},
+  { token = bao().token, saved, ...options }: Run = {},
 ): Promise<{ exit: number; output: string; report?: FolderReport }> {
-  const lines: string[] = [];
   const runExecutor = async (args: readonly string[]) => {
     const given = { for: args[1]?.slice('--for='.length), envelope: 'jwe' };
     const result = (args.includes('--backup=saved.snap') && saved) || found;
     const input = { argument: path, options: given, env: {} } as unknown as CommandInput;
     return (await runRecover(input, () => Promise.resolve(result))).data;
   };
-  const [stdin, stderr] = [
-    Object.assign(new PassThrough(), { isTTY: atPrompt !== undefined }),
-    new PassThrough(),
-  ];
-  stderr.once('data', () => void atPrompt?.().then((line) => stdin.write(`${line}\n`)));
-  const request: LiveServer['node']['request'] = async (method, target, rest) => {
-    beforeRequest?.(method, target);
-    return bao().node.request(method, target, rest);
-  };
-  const { report, failure } = await recoverInto(
-    { node: { request, address: 'live' }, token, namespace: '', signal },
-    { runExecutor },
-    { path, recursive: true, yes: atPrompt === undefined, ...options },
-    {
-      process: { stdin, stderr, env: {} } as unknown as NodeJS.Process,
-      signal,
-      log: (line) => lines.push(String(line)),
-    },
-  ).catch((error: unknown) => ({ report: undefined, failure: asFailure(error) }));
-  if (failure !== undefined) lines.push(sentence(failure));
-  return {
-    exit: failure?.exitCode ?? 0,
-    output: lines.join('\n'),
-    ...(report && { report: report as FolderReport }),
-  };
+  const server = { address: bao().node.address, token };
+  const { report, ...result } = await runPlugin(server, { runExecutor }, path, {
+    recursive: true,
+    ...options,
+  });
+  return { ...result, ...(report && { report: report as FolderReport }) };
 }
 
 async function tokenWith(name: string, paths: Record<string, string[]>): Promise<string> {

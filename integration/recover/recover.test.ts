@@ -396,7 +396,7 @@ test('--yes overwrites a secret with that of another cluster only with --other-c
 test('a secrets engine that was moved is named', async () => {
   await live.write('sys/remount', { from: 'moved', to: 'elsewhere' });
   await until('the engine has moved', async () => (await live.request('GET', 'elsewhere/a')).status === 200);
-  expect(await plugin('moved/a')).toMatch(/was moved to elsewhere\/.*bao kv put elsewhere\/a @/);
+  expect(await plugin('moved/a')).toMatch(/was moved to elsewhere\/.*--to=elsewhere\/a/);
 });
 
 async function writeSealFile(): Promise<string> {

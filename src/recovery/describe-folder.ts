@@ -1,9 +1,11 @@
 import type { OlderBackup, RecoveredFolder } from '../api/recovered-folder.ts';
 import { shellWord } from '../base/shell.ts';
+import { isSameMount, type Destination } from './destination.ts';
 import type { EngineAction } from './live/engine.ts';
 import {
   OVERWRITTEN,
   type FolderPlan,
+  type FolderSession,
   type Gaps,
   type PlannedSecret,
   type SecretState,
@@ -61,7 +63,8 @@ export function unreadableByReason({
   unreadable,
   fileOnly = [],
 }: RecoveredFolder): { readonly reason: string; readonly isInFile: boolean; readonly names: string[] }[] {
-  const known = new Map(fileOnly.map(({ name, data }) => [name, whyFileOnly(engine, name, data)]));
+  // Version 1 has all the reasons. It can be that of the backup, or that of the destination.
+  const known = new Map(fileOnly.map(({ name, data }) => [name, whyFileOnly(1, name, data)]));
   // A sandbox does not tell these two apart.
   const damage = engine === 1 ? 'damaged in the backup, or its only key is "error"' : 'damaged in the backup';
   return [true, false].flatMap((isInFile) => {
@@ -84,47 +87,66 @@ const STATES: Readonly<Record<SecretState, string>> = {
   forbidden: 'not permitted',
 };
 
+/** At an unrelated destination, nothing has happened "since". */
+const UNRELATED_STATES: typeof STATES = {
+  ...STATES,
+  changed: 'with other values there',
+  changedThenDeleted: 'with a deleted secret there',
+};
+
 /** The lines of a plan: what the live server has, and what would be written. */
-export function describePlan(folder: RecoveredFolder, plan: FolderPlan, maySee: MaySee): string[] {
+export function describePlan(
+  { folder, destination, access: { maySee } }: FolderSession,
+  plan: FolderPlan,
+): string[] {
   const namesOf = (isWanted: (secret: PlannedSecret) => boolean): string[] =>
     plan.secrets.filter(isWanted).map(({ secret }) => secret.name);
-  const rows = Object.entries(STATES).flatMap(([state, label]) => {
-    const effect = OVERWRITTEN.has(state) ? 'overwritten' : 'written';
-    return [
-      ...row(
-        `${label}, to be ${effect}`,
-        namesOf((each) => each.state === state && each.willWrite),
-        maySee,
-      ),
-      ...row(
-        label,
-        namesOf((each) => each.state === state && !each.willWrite),
-        maySee,
-      ),
-    ];
-  });
+  const rows = Object.entries(destination.isUnrelated ? UNRELATED_STATES : STATES).flatMap(
+    ([state, label]) => {
+      const effect = OVERWRITTEN.has(state) ? 'overwritten' : 'written';
+      return [
+        ...row(
+          `${label}, to be ${effect}`,
+          namesOf((each) => each.state === state && each.willWrite),
+          maySee,
+        ),
+        ...row(
+          label,
+          namesOf((each) => each.state === state && !each.willWrite),
+          maySee,
+        ),
+      ];
+    },
+  );
   return [
-    ...describeEngine(folder, plan.engine),
+    ...describeEngine(folder, destination, plan.engine),
     ...rows,
     ...row(
-      'to be written without metadata, since your token lacks read and create on metadata/',
+      `to be written ${describeLostMetadata(destination, plan.secrets)}`,
       namesOf(({ losesMetadata }) => losesMetadata),
       maySee,
     ),
   ];
 }
 
-function describeEngine(
-  { namespace, mount, engine, settings }: RecoveredFolder,
-  action: EngineAction,
-): string[] {
-  const config = Object.entries(settings.config)
+/** Why the metadata of some of these secrets is not written. */
+export function describeLostMetadata({ engine }: Destination, secrets: readonly PlannedSecret[]): string {
+  if (engine === 2) return 'without metadata, since your token lacks read and create on metadata/';
+  const lost = secrets.filter(({ losesMetadata }) => losesMetadata);
+  const settings = new Set(lost.flatMap(({ secret }) => Object.keys(secret.metadata)));
+  return `without metadata (${[...settings].join(', ')}), which KV version 1 does not have`;
+}
+
+function describeEngine(folder: RecoveredFolder, destination: Destination, action: EngineAction): string[] {
+  const { namespace, mount, engine } = destination;
+  const isOwn = isSameMount(folder, destination);
+  const config = Object.entries(folder.settings.config)
     .map(([name, value]) => `${name}=${String(value)}`)
     .join(', ');
   const text = {
-    enable: `is gone, to be enabled as KV version ${engine}${config && ` with ${config}`}`,
-    configure: `was enabled again and is empty, to be configured with ${config}`,
-    differs: `was enabled again, and keeps its configuration. The backup has ${config || 'the defaults'}`,
+    enable: `${isOwn ? 'is gone' : 'does not exist'}, to be enabled as KV version ${engine}${config && ` with ${config}`}`,
+    configure: `${isOwn ? 'was enabled again and ' : ''}is empty, to be configured with ${config}`,
+    differs: `${isOwn ? 'was enabled again, and ' : ''}keeps its configuration. The backup has ${config || 'the defaults'}`,
     keep: undefined,
   }[action];
   return text === undefined ? [] : [`  the secrets engine ${namespace}${mount} ${text}`];

@@ -1,5 +1,5 @@
 import { shellWord } from '../base/shell.ts';
-import type { KvPath } from './kv-path.ts';
+import { pathOf, type KvPath } from './kv-path.ts';
 import type { RecoveredSecret } from '../api/recovered.ts';
 
 /** A `bao` command to copy and paste. Its `-namespace` overrides BAO_NAMESPACE, so it is right with and without that. */
@@ -18,6 +18,14 @@ export function undeleteCommand(secret: KvPath, version: number | undefined): st
     `-versions=${String(version)}`,
     ...pathArguments(secret),
   ]);
+}
+
+/** The end of a hint, for secrets that cannot go back to their own path. */
+export const ELSEWHERE = 'For another path, use --to=PATH, or for only the values, --file=NEW-FILE.';
+
+/** The flag that writes to a location. @param namespace the user's, which it is relative to */
+export function toFlag(namespace: string, location: KvPath): string {
+  return `--to=${shellWord(pathOf(location).slice(namespace.length))}`;
 }
 
 /** Instructions for writing a secret back from a file. */

@@ -23,6 +23,11 @@ export function apiPath(
   return `${namespace}${mount}${engine === 2 ? `${section}/` : ''}${name}`;
 }
 
+/** The path from the root namespace, as `bao kv` takes it. */
+export function pathOf({ namespace, mount, name }: KvPath): string {
+  return namespace + mount + name;
+}
+
 /** The folder that has the name of a location. */
 export function asFolder(location: KvPath): KvPath {
   return { ...location, name: location.name && `${location.name}/` };

@@ -14,9 +14,13 @@ export function whyUnaddressable(name: string): string | undefined {
 
 /** Why a secret is not written to a server; undefined for an ordinary one. */
 export function whyFileOnly(engine: 1 | 2, name: string, data: RecoveredVersion['data']): string | undefined {
-  const isError = engine === 1 && Object.keys(data).length === 1 && 'error' in data;
-  const reason = 'KV version 1 fails every read of a secret whose only key is "error"';
-  return whyUnaddressable(name) ?? (isError ? reason : undefined);
+  return whyUnaddressable(name) ?? (engine === 1 ? whyNotInVersion1(Object.keys(data)) : undefined);
+}
+
+function whyNotInVersion1(keys: readonly string[]): string | undefined {
+  if (keys.length === 0) return 'KV version 1 refuses a secret without keys';
+  const isError = keys.length === 1 && keys[0] === 'error';
+  return isError ? 'KV version 1 fails every read of a secret whose only key is "error"' : undefined;
 }
 
 /** A name in the same folder that a request can have, to ask for the token's permissions. */

@@ -1,18 +1,22 @@
 import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure } from '../base/failure.ts';
 import { countOf, listNames, type MaySee } from './describe-folder.ts';
+import type { Destination } from './destination.ts';
 import { undeleteCommand } from './kv-commands.ts';
 import { inFolder } from './kv-path.ts';
-import { leftAs, namesFromBackup, namesOf, type FolderPlan } from './live/folder-plan.ts';
+import { leftAs, namesFromBackup, namesOf, type FolderPlan, type FolderSession } from './live/folder-plan.ts';
 import { discardedNotice, notBackFailure, outdatedFailure, unreadableFailure } from './not-back.ts';
 
 /** Why secrets may be missing or wrong although all that was planned is written. */
-export function planFailure(folder: RecoveredFolder, plan: FolderPlan, maySee: MaySee): Failure | undefined {
+export function planFailure(
+  { folder, destination, access: { maySee } }: FolderSession,
+  plan: FolderPlan,
+): Failure | undefined {
   return (
     forbiddenFailure(folder, plan.secrets.filter(({ state }) => state === 'forbidden').length) ??
     unreadableFailure(folder, false, maySee) ??
-    stillDamaged(folder, plan, maySee) ??
-    stillDeleted(folder, plan, maySee) ??
+    stillDamaged(destination, plan, maySee) ??
+    stillDeleted(destination, plan, maySee) ??
     outdatedFailure(folder, namesFromBackup(plan)) ??
     notBackFailure(folder, plan.onlyDeleted, maySee) ??
     discardedNotice(folder, namesFromBackup(plan), maySee)
@@ -26,12 +30,12 @@ export function forbiddenFailure({ path }: RecoveredFolder, count: number): Fail
     'server-forbidden',
     `${path}: ${countOf(count)} not recovered: your token is not permitted`,
     {
-      hint: 'It needs read, create and update on each secret, or read and list for --file. Run the command again with such a token.',
+      hint: 'It needs read, create and update on each secret, or read and list for --file. With --to, the plugin also needs read on the original. Run the command again with such a token.',
     },
   );
 }
 
-function stillDamaged({ path }: RecoveredFolder, plan: FolderPlan, maySee: MaySee): Failure | undefined {
+function stillDamaged({ path }: Destination, plan: FolderPlan, maySee: MaySee): Failure | undefined {
   const left = leftAs(plan, 'damaged');
   if (left.length === 0) return undefined;
   const names = listNames(namesOf(left), maySee);
@@ -45,10 +49,17 @@ function stillDamaged({ path }: RecoveredFolder, plan: FolderPlan, maySee: MaySe
 }
 
 /** The live server has later values of these than the backup, so `--overwrite` is the second choice. */
-function stillDeleted(folder: RecoveredFolder, plan: FolderPlan, maySee: MaySee): Failure | undefined {
+function stillDeleted(folder: Destination, plan: FolderPlan, maySee: MaySee): Failure | undefined {
   const left = leftAs(plan, 'changedThenDeleted');
   if (left.length === 0) return undefined;
   const names = listNames(namesOf(left), maySee);
+  if (folder.isUnrelated) {
+    return new Failure(
+      'object-missing',
+      `${folder.path}: not all is back: ${countOf(left.length)} left out, since a deleted secret has the same path${names}`,
+      { hint: 'To write a new version there, add --overwrite. That can drop old versions, by max_versions.' },
+    );
+  }
   const undeletable = left.filter(({ current }) => current.isDestroyed !== true);
   const first = undeletable.find(({ secret }) => maySee(secret.name));
   const command =

@@ -7,13 +7,15 @@ import {
   countOf,
   describeEnd,
   describeFolder,
+  describeLostMetadata,
   describePlan,
   listNames,
   type MaySee,
 } from './describe-folder.ts';
+import { reportedTo, requireValidTo, type Destination } from './destination.ts';
 import { doubtAboutFolder, type CommandFor } from './doubts.ts';
 import type { EngineAction } from './live/engine.ts';
-import { readFolderAccess, type FolderAccess } from './live/folder-access.ts';
+import type { FolderAccess } from './live/folder-access.ts';
 import {
   gapsOf,
   leftAs,
@@ -26,8 +28,9 @@ import {
   type PlannedSecret,
   type SecretState,
 } from './live/folder-plan.ts';
+import { openFolderSession, type RecoveringUser } from './live/folder-session.ts';
 import { writeFolder, type FolderWrites } from './live/folder-write.ts';
-import { identifyServer, requireConsentToOverwrite, type Consent } from './live/identity.ts';
+import { describeServer, identifyServer, requireConsentToOverwrite, type Consent } from './live/identity.ts';
 import {
   allWarnings,
   discardedNotice,
@@ -45,10 +48,12 @@ export interface FolderFlags extends Consent {
   readonly overwrite?: boolean | undefined;
   readonly secretVersion?: string | undefined;
   readonly file?: string | undefined;
+  /** The destination as the user wrote it, relative to the user's namespace. */
+  readonly to?: string | undefined;
 }
 
 /** What the recovery of a folder works with. */
-export interface FolderRecovery extends Pick<FolderSession, 'live' | 'permissions'> {
+export interface FolderRecovery extends RecoveringUser {
   readonly searchIn: SearchIn;
   readonly commandFor: CommandFor;
 }
@@ -65,6 +70,8 @@ export interface FolderReport extends Pick<
   RecoveredFolder,
   'path' | 'backup' | 'made' | 'damaged' | 'moved' | 'unchecked' | 'unread' | 'replaced' | 'rolledBackTo'
 > {
+  /** With `--to`: the destination, from the root namespace. */
+  readonly to?: string;
   /** Absent with `--file`, as is `plan`. */
   readonly engineAction?: EngineAction;
   readonly plan?: Partial<Record<SecretState, { readonly count: number; readonly names: readonly string[] }>>;
@@ -82,18 +89,24 @@ export interface FolderOutcome {
   readonly failure?: Failure | undefined;
 }
 
+/** Whether a recovery has written to the path that the backup has. */
+export function isInPlace({ path, to = path }: FolderReport): boolean {
+  return to === path;
+}
+
 /**
  * Refuses flags that do not go together, and a file that cannot be written, before a search takes its time.
  * @throws {Failure} `config`
  */
-export function requireFolderFlags({ recursive, overwrite, secretVersion, file }: FolderFlags): void {
+export function requireFolderFlags({ recursive, overwrite, secretVersion, file, to }: FolderFlags): void {
+  if (to !== undefined) requireValidTo(to, { recursive, file });
   if (recursive === true && secretVersion !== undefined) {
     throw new Failure('config', '--secret-version: works only for one secret', {
       hint: 'Remove it, or --recursive. For a folder as it was earlier, use --before.',
     });
   }
-  if (overwrite === true && (recursive !== true || file !== undefined)) {
-    throw new Failure('config', '--overwrite: works only with --recursive, and without --file', {
+  if (overwrite === true && to === undefined && (recursive !== true || file !== undefined)) {
+    throw new Failure('config', '--overwrite: works only with --recursive or --to, and without --file', {
       hint: 'Remove it. One secret is overwritten after you confirm, and a file never is.',
     });
   }
@@ -105,23 +118,25 @@ export function requireFolderFlags({ recursive, overwrite, secretVersion, file }
  * @throws {Failure} only before anything is written
  */
 export async function recoverFolder(
-  { live, permissions, searchIn, commandFor }: FolderRecovery,
-  folder: RecoveredFolder,
+  recovery: FolderRecovery,
+  found: RecoveredFolder,
   flags: FolderFlags,
   terminal: FolderTerminal,
 ): Promise<FolderOutcome> {
   const { log } = terminal;
-  const access = await readFolderAccess(live, permissions, folder);
+  const { live, searchIn, commandFor } = recovery;
+  const open = (each: RecoveredFolder): Promise<FolderSession> => openFolderSession(recovery, each, flags.to);
+  const session = await open(found);
+  const { access, folder, destination } = session;
   const { maySee } = access;
   log(`\n${describeFolder(folder, maySee)}`);
   if (flags.file !== undefined) return saveFolder(folder, flags.file, { ...access, commandFor }, log);
-  const session = { live, permissions, access, folder };
   const plan = await planFolder(session, flags.overwrite === true);
   const server = await identifyServer(live, folder.clusterId);
-  log(['', server.description, ...describePlan(folder, plan, maySee)].join('\n'));
+  log(['', describeServer(server, destination), ...describePlan(session, plan)].join('\n'));
   const toWrite = namesOf(plan.secrets.filter(({ willWrite }) => willWrite));
   const wanted = toWrite.length;
-  const report = { ...reportOf(folder, plan.older), ...planReport(plan, maySee) };
+  const report = { ...reportOf(folder, plan.older), ...reportedTo(destination), ...planReport(plan, maySee) };
   const doubt = doubtAboutFolder(folder, toWrite, maySee, commandFor);
   if (doubt !== undefined) return { report: { ...report, written: 0, left: wanted }, failure: doubt };
   if (plan.secrets.some(overwrites)) requireConsentToOverwrite(server, flags);
@@ -131,13 +146,15 @@ export async function recoverFolder(
   const writes = wanted === 0 ? NO_WRITES : await writeFolder(session, plan, log);
   const written = writes.written.length;
   const failure =
-    writeFailure(folder, wanted, writes) ??
-    planFailure(folder, plan, maySee) ??
-    (wanted === 0 ? elsewhereNotice(folder, plan, await checkReplaced(session, searchIn, log)) : undefined);
-  log(`${folder.path}: ${describeResult(plan, wanted, written)}`);
-  for (const line of leftovers(plan, writes, maySee)) log(warning(line));
+    writeFailure(destination, wanted, writes) ??
+    planFailure(session, plan) ??
+    (wanted === 0
+      ? elsewhereNotice(folder, plan, await checkReplaced(session, searchIn, open, log))
+      : undefined);
+  log(`${destination.path}: ${describeResult(plan, wanted, written)}`);
+  for (const line of leftovers(session, plan, writes)) log(warning(line));
   warn();
-  log(describeEnd(folder, folder.path, namesFromBackup(plan).length - (wanted - written)));
+  log(describeEnd(folder, destination.path, namesFromBackup(plan).length - (wanted - written)));
   return { report: { ...report, written, left: wanted - written }, failure };
 }
 
@@ -228,15 +245,26 @@ function planReport(
 }
 
 /** What is not as it was in the backup. */
-function leftovers({ secrets }: FolderPlan, writes: FolderWrites, maySee: MaySee): string[] {
+function leftovers(
+  { destination, access: { maySee } }: FolderSession,
+  { secrets }: FolderPlan,
+  writes: FolderWrites,
+): string[] {
   const written = new Set(writes.written);
   const line = (names: readonly string[], what: string, fix: string): string[] =>
     names.length === 0 ? [] : [`${countOf(names.length)} ${what}${listNames(names, maySee)}. ${fix}`];
   return [
     ...line(
       namesOf(leftAs({ secrets }, 'changed')),
-      'changed since the backup, and not overwritten',
+      `${destination.isUnrelated ? 'with other values there' : 'changed since the backup'}, and not overwritten`,
       'For the values of the backup, add --overwrite',
+    ),
+    ...line(
+      namesOf(secrets.filter(({ losesMetadata }) => losesMetadata)).filter(
+        (name) => destination.engine === 1 && written.has(name),
+      ),
+      `written ${describeLostMetadata(destination, secrets)}`,
+      'To keep it, choose an engine of version 2',
     ),
     ...line(
       writes.withoutMetadata,
@@ -256,7 +284,7 @@ function leftovers({ secrets }: FolderPlan, writes: FolderWrites, maySee: MaySee
   ];
 }
 
-function writeFailure({ path }: RecoveredFolder, wanted: number, writes: FolderWrites): Failure | undefined {
+function writeFailure({ path }: Destination, wanted: number, writes: FolderWrites): Failure | undefined {
   const cause = writes.stopped ?? writes.failed.values().next().value;
   if (cause === undefined) return undefined;
   const message = words`${path}: ${wanted - writes.written.length} of ${countOf(wanted)} not written: ${cause.words}`;

@@ -2,56 +2,110 @@ import type { RecoveredSecret, RecoveredVersion } from '../api/recovered.ts';
 import { Failure } from '../base/failure.ts';
 import { writePrivateFile } from '../base/new-file.ts';
 import { confirm } from '../base/prompt.ts';
+import { warning } from '../base/words.ts';
+import { destinationAt, inPlace, reportedTo, type Destination } from './destination.ts';
 import { undeleteCommand } from './kv-commands.ts';
-import { apiPath } from './kv-path.ts';
+import { apiPath, secretPath } from './kv-path.ts';
 import { isSameTime, isSameValues } from './kv-settings.ts';
-import { identifyServer, requireConsentToOverwrite, type Consent } from './live/identity.ts';
+import { describeServer, identifyServer, requireConsentToOverwrite, type Consent } from './live/identity.ts';
 import { readCurrent, writeBack, writeMetadata, type CurrentSecret } from './live/kv.ts';
 import { closeMetadataGap, readMetadataGap } from './live/metadata.ts';
-import type { Permissions } from './live/permissions.ts';
-import type { LiveServer } from './live/server.ts';
+import { resolvePath } from './live/mounts.ts';
+import type { LiveSession } from './live/permissions.ts';
 import { whyFileOnly } from './odd-secrets.ts';
 import type { FolderFlags, FolderTerminal } from './recover-folder.ts';
 import { describeKeys, SAME_VALUES } from './versions.ts';
 
-interface Session {
-  readonly live: LiveServer;
-  readonly permissions: Permissions;
+/** A secret of a backup, with the location of its destination. */
+type Target = RecoveredSecret & Destination;
+
+/** The flags for one secret, and where it is reported. */
+type Options = Pick<FolderFlags, 'file' | 'to' | 'overwrite'> & Consent & FolderTerminal;
+
+/** The end of the recovery of one secret. */
+export interface SecretOutcome {
+  /** With `--to`: the destination, from the root namespace. */
+  readonly to?: string;
+  /** Whether a version was written to the running OpenBao or to a file. */
+  readonly written: boolean;
 }
 
-/**
- * Writes a version to `file`, or shows what the live server has, asks, and writes it there.
- * @returns whether anything was written
- */
+const REPLACES = {
+  1: 'that is another secret, and KV version 1 does not keep the values that a write replaces',
+  2: 'that is another secret, which would get a new version',
+};
+
+/** Writes a version to `file`, or shows what the live server has at its path or at `to`, asks, and writes it there. */
 export async function writeVersion(
-  session: Session,
+  session: LiveSession,
   secret: RecoveredSecret,
   version: RecoveredVersion,
-  { file, yes, otherCluster, process, log, signal }: Pick<FolderFlags, 'file'> & Consent & FolderTerminal,
+  options: Options,
+): Promise<SecretOutcome> {
+  const { live } = session;
+  const { file, to, log } = options;
+  if (file !== undefined) {
+    const settings = settingsOf(secret);
+    writePrivateFile(file, version.data);
+    log(`\n${file}: has ${nameOf(version)}${settings && `, but not its metadata (${settings})`}`);
+    return { written: true };
+  }
+  const destination =
+    to === undefined
+      ? inPlace(secret)
+      : destinationAt(secret, await resolvePath(live, secretPath(live.namespace, to)));
+  const written = await writeToServer(session, { ...secret, ...destination }, version, options);
+  return { ...reportedTo(destination), written };
+}
+
+async function writeToServer(
+  session: LiveSession,
+  secret: Target,
+  version: RecoveredVersion,
+  options: Options,
 ): Promise<boolean> {
   const { live } = session;
-  const name = version.version === undefined ? 'the value in the backup' : `version ${version.version}`;
-  const settings = Object.keys(secret.metadata).join(', ');
-  if (file !== undefined) {
-    writePrivateFile(file, version.data);
-    log(`\n${file}: has ${name}${settings && `, but not its metadata (${settings})`}`);
-    return true;
-  }
+  const { log } = options;
+  const name = nameOf(version);
   requireWritable(secret, version);
   const current = await readCurrent(live, secret);
   const server = await identifyServer(live, secret.clusterId);
-  log(`\n${server.description}\n${describeCurrent(secret, current)}`);
+  log(`\n${describeServer(server, secret)}\n${describeCurrent(secret, current)}`);
+  const settings = settingsOf(secret);
+  if (secret.engine === 1 && settings !== '')
+    log(warning(`its metadata (${settings}) is left out: KV version 1 has none`));
   // Another write of a wrong value could push the right one out of max_versions.
-  if (isSameValues(secret.engine, current.data, version.data))
-    return addMetadata(session, secret, { yes, process, log, signal });
-  if (hasValues(current)) requireConsentToOverwrite(server, { yes, otherCluster });
-  if (!(await agreesToWrite(name, `make ${name} the latest one there`, { yes, process, log, signal })))
-    return false;
+  if (isSameValues(secret.engine, current.data, version.data)) return addMetadata(session, secret, options);
+  requireConsentToReplace(secret, current, options);
+  if (isTaken(secret, current)) log(warning(REPLACES[secret.engine]));
+  if (hasValues(current)) requireConsentToOverwrite(server, options);
+  if (!(await agreesToWrite(name, `make ${name} the latest one there`, options))) return false;
   if (current.version === 0 && settings !== '')
     log(`Its metadata (${settings}) ${await restoreMetadata(session, secret)}`);
   const made = await writeBack(live, secret, version, current);
   log(`${secret.path}: ${name} is back${made === undefined ? '' : ` as version ${made}`}`);
   return true;
+}
+
+function nameOf({ version }: RecoveredVersion): string {
+  return version === undefined ? 'the value in the backup' : `version ${version}`;
+}
+
+function settingsOf({ metadata }: RecoveredSecret): string {
+  return Object.keys(metadata).join(', ');
+}
+
+/** Whether the live server has a secret at the destination that is not the one of the backup. A deleted one has versions to lose too. */
+function isTaken({ isUnrelated }: Target, current: CurrentSecret): boolean {
+  return isUnrelated && (hasValues(current) || Boolean(current.version));
+}
+
+/** `--yes` is given before the other secret is shown, which may be in no backup. */
+function requireConsentToReplace(secret: Target, current: CurrentSecret, { yes, overwrite }: Options): void {
+  if (!isTaken(secret, current) || yes !== true || overwrite === true) return;
+  throw new Failure('config', `${secret.path}: nothing was written: another secret is at this path`, {
+    hint: 'Check --to. To replace that secret, add --overwrite, or leave out --yes to be asked.',
+  });
 }
 
 function hasValues({ data, unreadable }: CurrentSecret): boolean {
@@ -68,12 +122,12 @@ function requireWritable({ path, engine, name }: RecoveredSecret, { data }: Reco
 
 /** For a secret that has the values already: writes the metadata that an earlier run had to leave out. */
 async function addMetadata(
-  { live, permissions }: Session,
-  secret: RecoveredSecret,
-  terminal: Consent & FolderTerminal,
+  { live, permissions }: LiveSession,
+  secret: Target,
+  terminal: Options,
 ): Promise<boolean> {
   const gap = await readMetadataGap(live, secret);
-  const settings = Object.keys(secret.metadata).join(', ');
+  const settings = settingsOf(secret);
   if (gap?.state !== 'withoutMetadata' || !(await permissions.allow('update', apiPath(secret, 'metadata')))) {
     const other = gap === undefined ? '' : ` Its metadata (${settings}) differs, and stays.`;
     terminal.log(`Nothing was written. ${SAME_VALUES}${other}`);
@@ -86,14 +140,17 @@ async function addMetadata(
   return true;
 }
 
-/** @returns false without `--yes` and a terminal */
+/**
+ * @returns false without `--yes` and a terminal
+ * @throws {Failure} `config` in that case with `--to`, which asks for a write
+ */
 async function agreesToWrite(
   name: string,
   action: string,
-  { yes, process, log, signal }: Consent & FolderTerminal,
+  { yes, to, process, log, signal }: Options,
 ): Promise<boolean> {
   if (yes === true) return true;
-  if (!process.stdin.isTTY) {
+  if (!process.stdin.isTTY && to === undefined) {
     log(`Nothing was written. To bring ${name} back, add --yes; to get its values, --file.`);
     return false;
   }
@@ -103,7 +160,7 @@ async function agreesToWrite(
 }
 
 /** @returns the result, as the end of a sentence */
-async function restoreMetadata({ live, permissions }: Session, secret: RecoveredSecret): Promise<string> {
+async function restoreMetadata({ live, permissions }: LiveSession, secret: RecoveredSecret): Promise<string> {
   const dataPath = apiPath(secret, 'data');
   // Do not leave metadata behind for a secret that cannot be written.
   if (!(await permissions.allow('create', dataPath)))
@@ -116,7 +173,7 @@ async function restoreMetadata({ live, permissions }: Session, secret: Recovered
 }
 
 function describeCurrent(
-  secret: RecoveredSecret,
+  secret: Target,
   { version, time, isDestroyed, unreadable, data }: CurrentSecret,
 ): string {
   if (unreadable === 'damaged') return 'The running OpenBao fails to read this secret.';
@@ -127,6 +184,7 @@ function describeCurrent(
   }
   if (!version) return 'The running OpenBao does not have this secret.';
   const deleted = `In the running OpenBao it was deleted after version ${version}.`;
-  if (isDestroyed === true || secret.versions.some((each) => isSameTime(each.time, time))) return deleted;
+  if (secret.isUnrelated || isDestroyed === true) return deleted;
+  if (secret.versions.some((each) => isSameTime(each.time, time))) return deleted;
   return `${deleted} The backup does not have that version. To get it back instead: ${undeleteCommand(secret, version)}`;
 }

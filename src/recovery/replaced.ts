@@ -1,7 +1,6 @@
-import type { Found } from '../api/recovered-folder.ts';
+import type { Found, RecoveredFolder } from '../api/recovered-folder.ts';
 import { asFailure } from '../base/failure.ts';
 import { warning, type Words } from '../base/words.ts';
-import { readFolderAccess } from './live/folder-access.ts';
 import { findLost, type FolderSession } from './live/folder-plan.ts';
 
 /** Looks for the same folder in one other backup. */
@@ -10,13 +9,16 @@ export type SearchIn = (backup: string) => Promise<Found>;
 /** How many missing secrets a pre-restore backup has. */
 export type ReplacedSecrets = number | 'unknown';
 
-/** Opens the pre-restore backup that the search has named. That takes a sandbox, so call it only if there is nothing to write. */
+/**
+ * Opens the pre-restore backup that the search has named. That takes a sandbox, so call it only if there is nothing to write.
+ * @param open makes a session like the given one, for a folder with further names
+ */
 export async function checkReplaced(
-  session: FolderSession,
+  { live, folder }: FolderSession,
   searchIn: SearchIn,
+  open: (folder: RecoveredFolder) => Promise<FolderSession>,
   log: (line: Words) => void,
 ): Promise<ReplacedSecrets> {
-  const { live, permissions, folder } = session;
   if (folder.replaced === undefined) return 0;
   log(`checking whether the pre-restore backup ${folder.replaced} has more`);
   try {
@@ -26,8 +28,7 @@ export async function checkReplaced(
     const { backup, made, secrets } = found.folder;
     const known = new Set(folder.secrets.map(({ name }) => name));
     const names = secrets.map(({ name }) => name).filter((name) => !known.has(name));
-    const access = await readFolderAccess(live, permissions, { ...folder, older: [{ backup, made, names }] });
-    return (await findLost({ ...session, access }, names)).length;
+    return (await findLost(await open({ ...folder, older: [{ backup, made, names }] }), names)).length;
   } catch (error) {
     const { code } = asFailure(error);
     if (code === 'interrupted' || live.signal.aborted) throw error;

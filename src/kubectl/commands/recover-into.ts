@@ -7,31 +7,33 @@ import { liveLocation } from '../../recovery/live/mounts.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import {
+  isInPlace,
   recoverFolder,
   type FolderOutcome,
   type FolderRecovery,
   type FolderReport,
 } from '../../recovery/recover-folder.ts';
-import { writeVersion } from '../../recovery/recover-secret.ts';
+import { writeVersion, type SecretOutcome } from '../../recovery/recover-secret.ts';
 import { chooseVersion, describeSecret } from '../../recovery/versions.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
 import { failureFor, search, type BackupSource, type RecoverOptions } from './recover-search.ts';
 
 /** The JSON output of `recover` for one secret. It has no values. */
-export interface Recovered extends Omit<
-  RecoveredSecret,
-  | 'versions'
-  | 'metadata'
-  | 'mountId'
-  | 'clusterId'
-  | 'mountRequiresCas'
-  | 'name'
-  | 'isUndisputed'
-  | 'isRestoredSearched'
-> {
+export interface Recovered
+  extends
+    SecretOutcome,
+    Omit<
+      RecoveredSecret,
+      | 'versions'
+      | 'metadata'
+      | 'mountId'
+      | 'clusterId'
+      | 'mountRequiresCas'
+      | 'name'
+      | 'isUndisputed'
+      | 'isRestoredSearched'
+    > {
   readonly versions: readonly (Omit<RecoveredVersion, 'data'> & { readonly keys: readonly string[] })[];
-  /** Whether a version was written to the running OpenBao or to a file. */
-  readonly written: boolean;
 }
 
 /** The terminal that `recover` works with. */
@@ -83,7 +85,8 @@ export async function recoverInto(
 async function intoFolder(run: Run, folder: RecoveredFolder): Promise<FolderOutcome> {
   const outcome = await recoverFolder(run, folder, run.options, run.terminal);
   const { engineAction } = outcome.report;
-  if (outcome.failure === undefined && engineAction !== undefined && folder.name === '')
+  const isBack = outcome.failure === undefined && isInPlace(outcome.report);
+  if (isBack && engineAction !== undefined && folder.name === '')
     run.source.onEngineRecovered?.(engineAction === 'enable');
   return outcome;
 }
@@ -96,7 +99,7 @@ async function intoSecret(run: Run, secret: RecoveredSecret): Promise<Recovered>
   const version = chooseVersion(secret, options.secretVersion);
   const doubt = doubtAboutSecret(secret, options, commandFor);
   if (doubt !== undefined) throw doubt;
-  const written = await writeVersion({ live, permissions }, secret, version, { ...options, ...terminal });
+  const outcome = await writeVersion({ live, permissions }, secret, version, { ...options, ...terminal });
   const { namespace, mount, engine, backup, made, damaged, moved, rolledBackTo, destroyedVersion } = secret;
   const versions = secret.versions.map(({ data, ...one }) => ({ ...one, keys: Object.keys(data) }));
   return {
@@ -116,6 +119,6 @@ async function intoSecret(run: Run, secret: RecoveredSecret): Promise<Recovered>
     created: secret.created,
     earlier: secret.earlier,
     versions,
-    written,
+    ...outcome,
   };
 }

@@ -32,6 +32,10 @@ const HELP: HelpText = {
       comment: 'Recover a secret as it was before it was overwritten',
       command: 'kubectl openbao recover secret/app/db --before 2026-12-18T09:30:00Z',
     },
+    {
+      comment: 'Put a folder of the latest backup beside the live one',
+      command: 'kubectl openbao recover secret/app/ --recursive --to secret/app-before/',
+    },
   ],
 };
 
@@ -41,7 +45,8 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
     .argument('<PATH>', 'path of the secret or folder, as for bao kv get')
     .addArgument(clusterArgument())
     .option('--recursive', 'recover every secret below PATH, and enable its engine if that is gone')
-    .option('--overwrite', 'with --recursive: also write secrets that have changed since the backup')
+    .option('--to <path>', 'write to this path instead of PATH, also in another engine or namespace')
+    .option('--overwrite', 'with --recursive or --to: also replace secrets that have other values')
     .option(
       '--before <time>',
       'use a backup from before a time, such as 2026-12-18T09:30:00Z; default: the latest that has PATH',

@@ -8,20 +8,20 @@ const FOLDER = { namespace: '', mount: 'kv/', name: 'app', engine: 1, mountId: '
 const kv = (uuid: string, version: string): object => ({ type: 'kv', uuid, options: { version } });
 
 test.each([
-  ['was moved', { 'new/': kv('own', '1') }, 'bao secrets move new/ kv/'],
-  ['was replaced by version 2', { 'kv/': kv('other', '2') }, 'bao secrets move kv/ NEW-PATH'],
-  ['was upgraded', { 'kv/': kv('own', '2') }, undefined],
-  ['was upgraded and moved', { 'new/': kv('own', '2') }, undefined],
-  ['was moved for another', { 'new/': kv('own', '1'), 'kv/': kv('other', '1') }, undefined],
-])('RECOVER-2: a move is advised only if it helps: the engine %s', async (_what, mounts, command) => {
+  ['was moved', { 'new/': kv('own', '1') }, 'bao secrets move new/ kv/', 'new/app/'],
+  ['was replaced by version 2', { 'kv/': kv('other', '2') }, 'bao secrets move kv/ NEW-PATH', 'kv/app/'],
+  ['was upgraded', { 'kv/': kv('own', '2') }, undefined, 'kv/app/'],
+  ['was upgraded and moved', { 'new/': kv('own', '2') }, undefined, 'new/app/'],
+  ['was moved for another', { 'new/': kv('own', '1'), 'kv/': kv('other', '1') }, undefined, 'new/app/'],
+])('RECOVER-2: a move is advised only if it helps: the engine %s', async (_what, mounts, command, to) => {
   const responses: Record<string, unknown> = {
     'sys/internal/ui/mounts': { data: { secret: mounts } },
     'sys/internal/ui/mounts/kv/app': 'kv/' in mounts && { data: { ...mounts['kv/'], path: 'kv/' } },
   };
   const node = { request: (_method: string, path: string) => Promise.resolve(responses[path]) };
-  const hint = await planEngine({ node } as LiveServer, {} as Permissions, FOLDER).catch(
+  const hint = await planEngine({ node, namespace: '' } as LiveServer, {} as Permissions, FOLDER).catch(
     (error: unknown) => (error as { hint: string }).hint,
   );
   expect(/bao secrets move \S+ [^\s.]+/.exec(hint)?.[0]).toBe(command);
-  expect(hint).toContain('--file=NEW-FILE');
+  expect(hint).toContain(`--to=${to}`);
 });

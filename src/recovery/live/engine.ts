@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
-import { valuesSchema } from '../../api/recovered.ts';
+import { valuesSchema, type SecretLocation } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
 import { isRefusedFor } from '../../openbao/refusal.ts';
-import { baoCommand } from '../kv-commands.ts';
+import { baoCommand, ELSEWHERE, toFlag } from '../kv-commands.ts';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
-import { folderPath, keysIn } from '../kv-path.ts';
+import { asFolder, folderPath, keysIn } from '../kv-path.ts';
 import { changedSettings, hasSettings, isSameJson } from '../kv-settings.ts';
 import { engineAt, liveEngines, requireSameNamespace, type LiveEngine } from './mounts.ts';
 import { ignoreForbidden, type Permissions } from './permissions.ts';
@@ -24,8 +24,8 @@ export type EngineAction = 'enable' | 'configure' | 'differs' | 'keep';
 /** Milliseconds between two tries of an engine that is still setting up its storage, and their number. */
 const [POLL_INTERVAL, POLLS] = [100, 300];
 
-const TO_A_FILE = 'To get the values without writing them, add --file=NEW-FILE.';
-const THROUGH_A_FILE = 'add --file=NEW-FILE, and write the secrets that you need with bao kv put.';
+/** The engine that a folder needs on the live server. */
+type WantedEngine = SecretLocation & Pick<RecoveredFolder, 'settings'>;
 
 /**
  * Compares the secrets engine of a folder with the live one. Changes nothing.
@@ -35,12 +35,12 @@ const THROUGH_A_FILE = 'add --file=NEW-FILE, and write the secrets that you need
 export async function planEngine(
   live: LiveServer,
   permissions: Permissions,
-  folder: RecoveredFolder,
+  folder: WantedEngine,
 ): Promise<EngineAction> {
   const { namespace, mount, mountId } = folder;
   const engines = await liveEngines(live, namespace);
   const moved = engines?.find(({ uuid, path }) => uuid !== undefined && uuid === mountId && path !== mount);
-  if (moved !== undefined) throw movedTo(folder, moved, engines);
+  if (moved !== undefined) throw movedTo(live, folder, moved, engines);
   await requireSameNamespace(live, folder);
   const found = (await engineAt(live, folder)) ?? engines?.find(({ path }) => path.startsWith(mount));
   if (found === undefined) {
@@ -48,50 +48,58 @@ export async function planEngine(
     await requireRightToEnable(permissions, folder);
     return 'enable';
   }
-  requireSameKind(folder, found);
+  requireSameKind(live, folder, found);
   return found.uuid === mountId || folder.engine === 1 ? 'keep' : planConfig(live, permissions, folder);
 }
 
-function movedTo(folder: RecoveredFolder, moved: LiveEngine, engines: readonly LiveEngine[] = []): Failure {
+function movedTo(
+  live: LiveServer,
+  folder: WantedEngine,
+  moved: LiveEngine,
+  engines: readonly LiveEngine[] = [],
+): Failure {
   const { namespace, mount } = folder;
   const { path } = moved;
   const message = `${namespace}${mount}: the secrets engine was moved to ${namespace}${path} since the backup`;
   const isTaken = engines.some((other) => other.path.startsWith(mount) || mount.startsWith(other.path));
-  const otherwise =
+  const moveBack =
     isTaken || engineOf(moved) !== folder.engine
-      ? THROUGH_A_FILE
-      : `move the engine back for the recovery: ${baoCommand('secrets move', namespace, [path, mount])}. ${TO_A_FILE}`;
+      ? ''
+      : `, or move the engine back: ${baoCommand('secrets move', namespace, [path, mount])}`;
+  const to = toFlag(live.namespace, asFolder({ ...folder, mount: path }));
   return new Failure('config', message, {
-    hint: `Use the new path if a backup since then has the secrets. Otherwise ${otherwise}`,
+    hint: `Use the new path if a backup since then has the secrets. Otherwise write them there with ${to}${moveBack}`,
   });
 }
 
-function requireSameKind({ namespace, mount, mountId, engine }: RecoveredFolder, found: LiveEngine): void {
+function requireSameKind(live: LiveServer, folder: WantedEngine, found: LiveEngine): void {
+  const { namespace, mount, mountId, engine } = folder;
   const { path, type = 'kv' } = found;
-  const hint = `To recover into this path, move that engine away first: ${baoCommand('secrets move', namespace, [path, 'NEW-PATH'])}. ${TO_A_FILE}`;
+  const moveAway = `move that engine away first: ${baoCommand('secrets move', namespace, [path, 'NEW-PATH'])}`;
   if (path !== mount || !isKv({ type })) {
     const message = `${namespace}${mount}: another secrets engine is in its place: ${namespace}${path} of type ${type}`;
-    throw new Failure('config', message, { hint });
+    throw new Failure('config', message, { hint: `To recover into this path, ${moveAway}. ${ELSEWHERE}` });
   }
   if (engineOf(found) === engine) return;
   const message = `${namespace}${mount}: is KV version ${engineOf(found)} now, but version ${engine} in the backup`;
+  const to = toFlag(live.namespace, asFolder(folder));
   // Moving an upgraded engine takes its secrets from the applications, and the next run refuses a moved engine.
   const isUpgraded = found.uuid !== undefined && found.uuid === mountId;
   throw new Failure('config', message, {
     hint: isUpgraded
-      ? `The engine was upgraded. Use a backup since then if one has the secrets. Otherwise ${THROUGH_A_FILE}`
-      : hint,
+      ? `The engine was upgraded. Use a backup since then if one has the secrets. Otherwise write them there with ${to}`
+      : `To write the secrets into that engine, use ${to}. For an engine as in the backup, ${moveAway}`,
   });
 }
 
-function requireNamespace({ namespace }: RecoveredFolder, engines: LiveEngine[] | undefined): void {
+function requireNamespace({ namespace }: WantedEngine, engines: LiveEngine[] | undefined): void {
   if (namespace === '' || engines !== undefined) return;
   throw new Failure('config', `${namespace}: the namespace is gone, or your token may not use it`, {
-    hint: `Create it with bao namespace create, and run the command again. Its policies and auth methods do not come back. ${TO_A_FILE}`,
+    hint: `Create it with bao namespace create, and run the command again. Its policies and auth methods do not come back. ${ELSEWHERE}`,
   });
 }
 
-async function requireRightToEnable(permissions: Permissions, folder: RecoveredFolder): Promise<void> {
+async function requireRightToEnable(permissions: Permissions, folder: WantedEngine): Promise<void> {
   const { namespace, mount, settings } = folder;
   const paths = [`${namespace}sys/mounts/${mount.slice(0, -1)}`];
   // A later run would fill an engine that was left with the defaults.
@@ -100,9 +108,9 @@ async function requireRightToEnable(permissions: Permissions, folder: RecoveredF
     if (await permissions.allow('update', path)) continue;
     throw new Failure(
       'server-forbidden',
-      `${namespace}${mount}: the secrets engine is gone, and your token may not enable it`,
+      `${namespace}${mount}: the secrets engine is missing, and your token may not enable it`,
       {
-        hint: `Its policy needs: path ${JSON.stringify(path)} { capabilities = ["update"] }. ${TO_A_FILE}`,
+        hint: `Its policy needs: path ${JSON.stringify(path)} { capabilities = ["update"] }. ${ELSEWHERE}`,
       },
     );
   }
@@ -113,7 +121,7 @@ const configSchema = z.object({ data: valuesSchema });
 async function planConfig(
   live: LiveServer,
   permissions: Permissions,
-  folder: RecoveredFolder,
+  folder: WantedEngine,
 ): Promise<EngineAction> {
   const { node, token, signal } = live;
   const wanted = folder.settings.config;
@@ -127,12 +135,12 @@ async function planConfig(
   return isEmpty === true ? 'configure' : 'differs';
 }
 
-function configPath({ namespace, mount }: RecoveredFolder): string {
+function configPath({ namespace, mount }: WantedEngine): string {
   return `${namespace}${mount}config`;
 }
 
 /** @returns undefined if the token may not read it */
-async function readConfig(live: LiveServer, folder: RecoveredFolder): Promise<object | undefined> {
+async function readConfig(live: LiveServer, folder: WantedEngine): Promise<object | undefined> {
   const { node, token, signal } = live;
   for (let poll = 1; ; poll += 1) {
     try {
@@ -154,7 +162,7 @@ async function readConfig(live: LiveServer, folder: RecoveredFolder): Promise<ob
 export async function applyEngine(
   live: LiveServer,
   permissions: Permissions,
-  folder: RecoveredFolder,
+  folder: WantedEngine,
   planned: EngineAction,
 ): Promise<void> {
   const { node, token, signal } = live;

@@ -1,11 +1,9 @@
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import { Failure } from '../../base/failure.ts';
-import { apiPath, inFolder } from '../kv-path.ts';
+import { apiPath, inFolder, type KvPath } from '../kv-path.ts';
 import { hasSettings } from '../kv-settings.ts';
 import { addressable } from '../odd-secrets.ts';
-import { liveLocation } from './mounts.ts';
 import type { Capability, Permissions } from './permissions.ts';
-import type { LiveServer } from './server.ts';
 
 /** What the user's token may do with the secrets of a folder, by their relative names. */
 export interface FolderAccess {
@@ -16,44 +14,67 @@ export interface FolderAccess {
   readonly maySee: (name: string) => boolean;
 }
 
+/** The access of a user who has the keys of the backups. */
+export const FULL_ACCESS: FolderAccess = { may: () => true, mayOnMetadata: () => true, maySee: () => true };
+
 /** The folders that lead to a relative name: `''`, `a/` and `a/b/` for `a/b/c`. */
 export function foldersAbove(name: string): string[] {
   return ['', ...[...name.matchAll(/\/(?!$)/g)].map(({ index }) => name.slice(0, index + 1))];
 }
 
-/**
- * Asks the live server for the token's capabilities on everything that a backup has in a folder.
- * @throws {Failure} {@link hiddenFolder} if the token may neither list the folder nor read any of its secrets
- */
-export async function readFolderAccess(
-  live: LiveServer,
-  permissions: Permissions,
-  folder: RecoveredFolder,
-): Promise<FolderAccess> {
-  const location = await liveLocation(live, folder);
-  const dataPath = (name: string): string => apiPath(inFolder(location, addressable(name)), 'data');
-  const metadataPath = (name: string): string => apiPath(inFolder(location, addressable(name)), 'metadata');
-  const own = folder.secrets.map(({ name }) => name);
-  const names = [
-    ...own,
+function namesIn(folder: RecoveredFolder): string[] {
+  return [
+    ...folder.secrets.map(({ name }) => name),
     ...folder.deleted,
     ...(folder.deletedLater ?? []),
     ...(folder.shortLived ?? []),
     ...folder.unreadable,
     ...folder.older.flatMap((each) => each.names),
   ];
+}
+
+/** Asks the live server for the token's capabilities on everything that a backup has in a folder, as if that were at `location`. */
+export async function readFolderAccess(
+  permissions: Permissions,
+  folder: RecoveredFolder,
+  location: KvPath,
+): Promise<FolderAccess> {
+  const dataPath = (name: string): string => apiPath(inFolder(location, addressable(name)), 'data');
+  const metadataPath = (name: string): string => apiPath(inFolder(location, addressable(name)), 'metadata');
+  const names = namesIn(folder);
   const allow = await permissions.readAll([
     ...names.map(dataPath),
     ...names.flatMap(foldersAbove).map(metadataPath),
     ...folder.secrets.filter(({ metadata }) => hasSettings(metadata)).map(({ name }) => metadataPath(name)),
   ]);
-  const access: FolderAccess = {
+  return {
     may: (capability, name) => allow(capability, dataPath(name)),
     mayOnMetadata: (capability, name) => allow(capability, metadataPath(name)),
     maySee: (name) => foldersAbove(name).every((above) => allow('list', metadataPath(above))),
   };
-  if (access.maySee('') || names.some((name) => access.may('read', name))) return access;
+}
+
+/**
+ * {@link readFolderAccess} for the original of a folder.
+ * @throws {Failure} {@link hiddenFolder} if the token may neither list the folder nor read any of its secrets
+ */
+export async function requireFolderAccess(
+  permissions: Permissions,
+  folder: RecoveredFolder,
+  original: KvPath,
+): Promise<FolderAccess> {
+  const access = await readFolderAccess(permissions, folder, original);
+  if (access.maySee('') || namesIn(folder).some((name) => access.may('read', name))) return access;
   throw hiddenFolder(folder.path);
+}
+
+/** What a token may do at a destination with the secrets of an original. A copy gives it no value that it may not read there. */
+export function copyAccess(original: FolderAccess, destination: FolderAccess): FolderAccess {
+  return {
+    may: (capability, name) => original.may('read', name) && destination.may(capability, name),
+    mayOnMetadata: destination.mayOnMetadata,
+    maySee: original.maySee,
+  };
 }
 
 /** The same whether or not a backup has the folder. */

@@ -1,15 +1,14 @@
 import type { FolderSecret, OlderBackup, RecoveredFolder } from '../../api/recovered-folder.ts';
-import type { RecoveredSecret } from '../../api/recovered.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { Failure } from '../../base/failure.ts';
-import { apiPath, inFolder, keysIn, type KvPath } from '../kv-path.ts';
+import type { Destination } from '../destination.ts';
+import { apiPath, inFolder, keysIn } from '../kv-path.ts';
 import { hasSettings, isSameTime, isSameValues } from '../kv-settings.ts';
 import { planEngine, type EngineAction } from './engine.ts';
 import { foldersAbove, type FolderAccess } from './folder-access.ts';
 import { readValues, type CurrentSecret } from './kv.ts';
-import { readMetadataGap, type MetadataGap } from './metadata.ts';
-import { ignoreForbidden, type Permissions } from './permissions.ts';
-import type { LiveServer } from './server.ts';
+import { readMetadataGap, type MetadataGap, type MetadataTarget } from './metadata.ts';
+import { ignoreForbidden, type LiveSession } from './permissions.ts';
 
 /**
  * How a secret of the backup compares with the live one.
@@ -18,7 +17,7 @@ import type { LiveServer } from './server.ts';
  * - `expired`: that version has expired since, by `delete_version_after`.
  * - `withoutMetadata`, `otherMetadata`: it has the same values, but see {@link MetadataGap}.
  * - `changed`: it has other values.
- * - `changedThenDeleted`: another version was deleted or destroyed. A write could push later values out of `max_versions`.
+ * - `changedThenDeleted`: another version, or one of an unrelated secret, was deleted or destroyed. A write could push later values out of `max_versions`.
  * - `damaged`: the live server fails to read it.
  * - `forbidden`: the token may not read it, or may not make the write that it needs.
  */
@@ -56,7 +55,7 @@ export interface PlannedSecret {
   /** Set if only its metadata differs. */
   readonly gap?: MetadataGap | undefined;
   readonly willWrite: boolean;
-  /** Whether it will be written, and the token may not write its metadata. */
+  /** Whether it will be written, and the token may not write its metadata or the engine has none. */
   readonly losesMetadata: boolean;
 }
 
@@ -79,11 +78,10 @@ export interface FolderPlan extends Gaps {
 }
 
 /** A folder of a backup, and the server that it goes to. */
-export interface FolderSession {
-  readonly live: LiveServer;
-  readonly permissions: Permissions;
+export interface FolderSession extends LiveSession {
   readonly access: FolderAccess;
   readonly folder: RecoveredFolder;
+  readonly destination: Destination;
 }
 
 /** Requests that are sent to the live server at the same time. Raft commits concurrent writes together. */
@@ -96,8 +94,8 @@ const MAX_LIST_BYTES = 64 * 2 ** 20;
  * @throws {Failure} as {@link planEngine}
  */
 export async function planFolder(session: FolderSession, overwrite: boolean): Promise<FolderPlan> {
-  const { live, permissions, access, folder } = session;
-  const engine = await planEngine(live, permissions, folder);
+  const { live, permissions, access, folder, destination } = session;
+  const engine = await planEngine(live, permissions, { ...destination, settings: folder.settings });
   const names = [
     ...folder.secrets.map(({ name }) => name),
     ...folder.older.flatMap((each) => each.names),
@@ -107,7 +105,7 @@ export async function planFolder(session: FolderSession, overwrite: boolean): Pr
   const readable = new Set(names.filter((name) => access.may('read', name)));
   const present =
     engine === 'enable' ? new Map<string, CurrentSecret>() : await readPresent(session, readable);
-  const absent: CurrentSecret = { data: undefined, ...(folder.engine === 2 && { version: 0 }) };
+  const absent: CurrentSecret = { data: undefined, ...(destination.engine === 2 && { version: 0 }) };
   const gaps = await readMetadataGaps(session, present);
   const secrets = folder.secrets.map((secret) =>
     planSecret(
@@ -124,7 +122,7 @@ export async function planFolder(session: FolderSession, overwrite: boolean): Pr
 
 function planSecret(
   found: Pick<PlannedSecret, 'secret' | 'current' | 'gap'>,
-  { access: { may, mayOnMetadata }, folder: { engine } }: FolderSession,
+  { access: { may, mayOnMetadata }, destination }: FolderSession,
   overwrite: boolean,
 ): PlannedSecret {
   const { secret, current, gap } = found;
@@ -139,11 +137,13 @@ function planSecret(
       state: gap.state,
       willWrite: isWanted(gap.state) && mayOnMetadata('update', name),
     };
-  const state = stateOf(engine, secret, current);
+  const state = stateOf(destination, secret, current);
   if (!isWanted(state)) return { ...unwritten, state };
   if (!may(state === 'missing' ? 'create' : 'update', name)) return { ...unwritten, state: 'forbidden' };
   const mayCreate = (['read', 'create'] as const).every((capability) => mayOnMetadata(capability, name));
-  return { ...found, state, willWrite: true, losesMetadata: needsMetadata(found) && !mayCreate };
+  const losesMetadata =
+    destination.engine === 1 ? hasSettings(secret.metadata) : needsMetadata(found) && !mayCreate;
+  return { ...found, state, willWrite: true, losesMetadata };
 }
 
 /** Whether a secret has metadata, and the live server has nothing of it. */
@@ -168,25 +168,22 @@ export function namesFromBackup({ secrets }: Pick<FolderPlan, 'secrets'>): strin
   );
 }
 
-/** Where a secret of a folder is, with what the backup has of it. */
-export function targetOf(
-  folder: RecoveredFolder,
-  { name, created, metadata }: FolderSecret,
-): KvPath & Pick<RecoveredSecret, 'path' | 'created' | 'metadata'> {
-  return { ...inFolder(folder, name), path: folder.path + name, created, metadata };
+/** Where a secret of a folder goes, with what the backup has of it. */
+export function targetOf(folder: Destination, { name, created, metadata }: FolderSecret): MetadataTarget {
+  return { ...folder, ...inFolder(folder, name), path: folder.path + name, created, metadata };
 }
 
 async function readMetadataGaps(
-  { live, access, folder }: FolderSession,
+  { live, access, folder, destination }: FolderSession,
   present: ReadonlyMap<string, CurrentSecret>,
 ): Promise<Map<string, MetadataGap | undefined>> {
   const same = folder.secrets.filter(
     ({ name, data }) =>
-      access.mayOnMetadata('read', name) && isSameValues(folder.engine, present.get(name)?.data, data),
+      access.mayOnMetadata('read', name) && isSameValues(destination.engine, present.get(name)?.data, data),
   );
   const gaps = new Map<string, MetadataGap | undefined>();
   const read = async (secret: FolderSecret): Promise<void> => {
-    const gap = await readMetadataGap(live, targetOf(folder, secret)).catch((error: unknown) => {
+    const gap = await readMetadataGap(live, targetOf(destination, secret)).catch((error: unknown) => {
       throw withoutHiddenName(access, secret.name, error);
     });
     gaps.set(secret.name, gap);
@@ -239,13 +236,17 @@ function olderWith(older: readonly OlderBackup[], isWanted: (name: string) => bo
 const IF_UNREADABLE = { damaged: 'damaged', 'error-key': 'changed' } as const;
 
 function stateOf(
-  engine: 1 | 2,
-  { data, version, time, expires }: FolderSecret,
+  { engine, isUnrelated }: Destination,
+  secret: FolderSecret,
   current: CurrentSecret,
 ): SecretState {
-  if (current.data !== undefined) return isSameValues(engine, current.data, data) ? 'same' : 'changed';
+  if (current.data !== undefined) return isSameValues(engine, current.data, secret.data) ? 'same' : 'changed';
   if (current.unreadable !== undefined) return IF_UNREADABLE[current.unreadable];
   if (!current.version) return 'missing';
+  return isUnrelated ? 'changedThenDeleted' : stateOfDeleted(secret, current);
+}
+
+function stateOfDeleted({ version, time, expires }: FolderSecret, current: CurrentSecret): SecretState {
   if (current.version !== version || !isSameTime(current.time, time)) return 'changedThenDeleted';
   return expires !== undefined && isSameTime(current.deletionTime, expires) && !current.isDestroyed
     ? 'expired'
@@ -257,13 +258,13 @@ async function readPresent(
   session: FolderSession,
   names: ReadonlySet<string>,
 ): Promise<Map<string, CurrentSecret>> {
-  const { live, access, folder } = session;
+  const { live, access, destination } = session;
   const listed = await listFolders(session, names);
   const present = new Map<string, CurrentSecret>();
   const read = async (name: string): Promise<void> => {
     const above = foldersAbove(name).at(-1) ?? '';
     if (listed.get(above)?.has(name.slice(above.length)) === false) return;
-    const current = await readValues(live, inFolder(folder, name)).catch((error: unknown) => {
+    const current = await readValues(live, inFolder(destination, name)).catch((error: unknown) => {
       throw withoutHiddenName(access, name, error);
     });
     present.set(name, current);
@@ -280,14 +281,14 @@ export function withoutHiddenName(access: FolderAccess, name: string, error: unk
 
 /** The names in each folder that has several of these secrets, where the token may list it. */
 async function listFolders(
-  { live: { node, token, signal }, access, folder }: FolderSession,
+  { live: { node, token, signal }, access, destination }: FolderSession,
   names: ReadonlySet<string>,
 ): Promise<Map<string, ReadonlySet<string>>> {
   const groups = Map.groupBy([...names].filter(access.maySee), (name) => foldersAbove(name).at(-1) ?? '');
   const listed = new Map<string, ReadonlySet<string>>();
   const list = async ([above, { length }]: [string, string[]]): Promise<void> => {
     if (length === 1) return;
-    const path = apiPath(inFolder(folder, above), 'metadata');
+    const path = apiPath(inFolder(destination, above), 'metadata');
     const keys = await node
       .request('LIST', path, { token, signal, maxBytes: MAX_LIST_BYTES })
       .then(keysIn, ignoreForbidden);

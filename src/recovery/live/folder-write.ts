@@ -35,7 +35,7 @@ export async function writeFolder(
   plan: FolderPlan,
   log: (line: string) => void,
 ): Promise<FolderWrites> {
-  const { live, permissions, access, folder } = session;
+  const { live, permissions, access, folder, destination } = session;
   const writes: FolderWrites = { written: [], withoutMetadata: [], failed: new Map() };
   const wanted = plan.secrets.filter(({ willWrite }) => willWrite);
   const step = Math.max(MIN_PROGRESS_STEP, Math.ceil(wanted.length / 10));
@@ -51,7 +51,7 @@ export async function writeFolder(
     }
   };
   try {
-    await applyEngine(live, permissions, folder, plan.engine);
+    await applyEngine(live, permissions, { ...destination, settings: folder.settings }, plan.engine);
     await forEachConcurrently(wanted, write, LIVE_CONCURRENCY);
   } catch (error) {
     writes.stopped = asFailure(error);
@@ -61,10 +61,10 @@ export async function writeFolder(
 
 /** @returns false if it had metadata that did not come back */
 async function writeSecret(
-  { live, folder }: FolderSession,
+  { live, destination }: FolderSession,
   { secret, current, gap }: PlannedSecret,
 ): Promise<boolean> {
-  const target = targetOf(folder, secret);
+  const target = targetOf(destination, secret);
   // Check-and-set misses an undelete, and a secret that was removed and has reached the same version again.
   if (current.version !== 0) await requireUnchanged(live, target, current);
   if (gap !== undefined) {

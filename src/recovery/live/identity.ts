@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Failure } from '../../base/failure.ts';
+import type { Destination } from '../destination.ts';
 import type { LiveServer } from './server.ts';
 
 const healthSchema = z.object({ cluster_id: z.string() });
@@ -30,6 +31,15 @@ export async function identifyServer(
   const isOther = backupId !== undefined && liveId !== undefined && liveId !== backupId;
   const remark = isOther ? ', which is NOT the cluster that this backup was made of' : '';
   return { description: `OpenBao: ${node.address}${remark}`, isOther };
+}
+
+/** Names the server, and what `--to` means there. */
+export function describeServer(
+  { description }: ServerIdentity,
+  { isNamed, path, namespace, engine }: Destination,
+): string {
+  if (!isNamed) return description;
+  return `${description}\nDestination: ${path}, in KV version ${engine}${namespace && `, in the namespace ${namespace}`}`;
 }
 
 /**

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { baoCommand } from '../kv-commands.ts';
+import { baoCommand, ELSEWHERE, toFlag } from '../kv-commands.ts';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
 import { apiPath, type KvPath } from '../kv-path.ts';
 import { changedSettings, isSameJson } from '../kv-settings.ts';
@@ -99,7 +99,7 @@ async function requireEngine(live: LiveServer, secret: RecoveredSecret): Promise
   const { type = 'kv' } = found;
   if (!isKv({ type })) {
     throw new Failure('config', `${namespace}${mount}: is a secrets engine of type ${type} now`, {
-      hint: 'Write the secret to a file with --file.',
+      hint: ELSEWHERE,
     });
   }
   if (engineOf(found) === engine) return;
@@ -107,20 +107,20 @@ async function requireEngine(live: LiveServer, secret: RecoveredSecret): Promise
     'config',
     `${namespace}${mount}: has another version of the KV engine now than in the backup`,
     {
-      hint: 'Write the secret to a file with --file, and put it back with bao kv put.',
+      hint: `To write the secret there, use ${toFlag(live.namespace, secret)}`,
     },
   );
 }
 
 async function missingEngine(live: LiveServer, secret: RecoveredSecret): Promise<Failure> {
-  const { namespace, mount, name, engine } = secret;
+  const { namespace, mount, engine } = secret;
   const moved = (await engineById(live, secret))?.path;
   if (moved !== undefined) {
     return new Failure(
       'config',
       `${namespace}${mount}: the secrets engine was moved to ${namespace}${moved} since the backup`,
       {
-        hint: `Add --file=secret.json, then run: ${baoCommand('kv put', namespace, [moved + name, '@secret.json'])}`,
+        hint: `To write the secret there, use ${toFlag(live.namespace, { ...secret, mount: moved })}`,
       },
     );
   }
@@ -129,7 +129,7 @@ async function missingEngine(live: LiveServer, secret: RecoveredSecret): Promise
     'config',
     `${namespace}${mount}: the secrets engine was deleted since the backup, or your token may not use it`,
     {
-      hint: `To get the whole engine back, recover ${mount} with --recursive. For this secret alone, add --file, or enable the engine: ${enable}`,
+      hint: `To get the whole engine back, recover ${mount} with --recursive. For this secret alone, enable the engine: ${enable}. ${ELSEWHERE}`,
     },
   );
 }

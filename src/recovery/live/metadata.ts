@@ -1,13 +1,15 @@
 /** The metadata of a live secret that has the values of a backup already. */
 import * as z from 'zod';
 import type { RecoveredSecret } from '../../api/recovered.ts';
-import { apiPath, type KvPath } from '../kv-path.ts';
+import type { Destination } from '../destination.ts';
+import { apiPath } from '../kv-path.ts';
 import { changedSettings, hasSettings, isSameJson, isSameTime } from '../kv-settings.ts';
 import { changed } from './kv.ts';
 import { ignoreForbidden } from './permissions.ts';
 import type { LiveServer } from './server.ts';
 
-type Secret = KvPath & Pick<RecoveredSecret, 'path' | 'created' | 'metadata'>;
+/** A live secret, with the metadata that a backup has for it. */
+export type MetadataTarget = Destination & Pick<RecoveredSecret, 'created' | 'metadata'>;
 
 /** How the live metadata falls short of that in a backup. */
 export interface MetadataGap {
@@ -19,15 +21,19 @@ export interface MetadataGap {
 }
 
 const storedSchema = z.object({
-  data: z.looseObject({ created_time: z.string().optional(), current_metadata_version: z.int().optional() }),
+  data: z.looseObject({
+    created_time: z.string().optional(),
+    current_version: z.int().optional(),
+    current_metadata_version: z.int().optional(),
+  }),
 });
 
 /** @returns undefined if the live secret has each setting of the backup, or the token may not see that */
 export async function readMetadataGap(
   { node, token, signal }: LiveServer,
-  secret: Secret,
+  secret: MetadataTarget,
 ): Promise<MetadataGap | undefined> {
-  if (!hasSettings(secret.metadata)) return undefined;
+  if (secret.engine === 1 || !hasSettings(secret.metadata)) return undefined;
   const response = await node
     .request('GET', apiPath(secret, 'metadata'), { token, signal })
     .catch(ignoreForbidden);
@@ -36,7 +42,10 @@ export async function readMetadataGap(
   const settings = changedSettings(stored);
   if (Object.entries(secret.metadata).every(([name, value]) => isSameJson(settings[name], value)))
     return undefined;
-  const isNew = secret.created !== undefined && !isSameTime(secret.created, stored.created_time);
+  // A recovery leaves one version. An unrelated secret with more could lose them to max_versions.
+  const isNew = secret.isUnrelated
+    ? stored.current_version === 1
+    : secret.created !== undefined && !isSameTime(secret.created, stored.created_time);
   const state = isNew && !hasSettings(settings) ? 'withoutMetadata' : 'otherMetadata';
   return { state, settings, version: stored.current_metadata_version };
 }
@@ -45,7 +54,11 @@ export async function readMetadataGap(
  * Writes the settings of the backup.
  * @throws {Failure} `config` if the live ones are no longer those that were shown
  */
-export async function closeMetadataGap(live: LiveServer, secret: Secret, shown: MetadataGap): Promise<void> {
+export async function closeMetadataGap(
+  live: LiveServer,
+  secret: MetadataTarget,
+  shown: MetadataGap,
+): Promise<void> {
   const { node, token, signal } = live;
   if (!isSameJson(await readMetadataGap(live, secret), shown)) throw changed(secret);
   const body = { ...secret.metadata, metadata_cas: shown.version };

@@ -3,6 +3,7 @@ import type { SecretLocation } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { folderNames } from '../../base/paths.ts';
 import { engineOf } from '../../api/kv-engine.ts';
+import { ELSEWHERE, toFlag } from '../kv-commands.ts';
 import { type KvPath } from '../kv-path.ts';
 import { ignoreForbidden } from './permissions.ts';
 import type { LiveServer } from './server.ts';
@@ -101,14 +102,15 @@ function isOfClosed(error: unknown, namespace: string): boolean {
  * A namespace `team/` with an engine `kv/` serves the same paths as an engine `team/kv/`, but has other administrators.
  * @throws {Failure} `config` if a namespace has taken the beginning of the engine's path
  */
-export async function requireSameNamespace(live: LiveServer, { namespace, mount }: KvPath): Promise<void> {
+export async function requireSameNamespace(live: LiveServer, location: KvPath): Promise<void> {
+  const { namespace, mount } = location;
   const first = mount.slice(0, mount.indexOf('/') + 1);
   if (first === mount || (await liveEngines(live, namespace + first)) === undefined) return;
   throw new Failure(
     'config',
     `${namespace}${mount}: belongs to the namespace ${namespace}${first} now, but not in the backup`,
     {
-      hint: 'To get the values without writing them, add --file=NEW-FILE.',
+      hint: `To write to that namespace, use ${toFlag(live.namespace, location)}. ${ELSEWHERE}`,
     },
   );
 }

@@ -2,18 +2,16 @@ import process from 'node:process';
 import type { RecoveredFolder } from '../../../api/recovered-folder.ts';
 import { joinWords, type Words } from '../../../base/words.ts';
 import { describeFolder } from '../../../recovery/describe-folder.ts';
+import { FULL_ACCESS } from '../../../recovery/live/folder-access.ts';
 import {
+  isInPlace,
   recoverFolder,
   saveFolder,
-  type FolderFlags,
   type FolderOutcome,
 } from '../../../recovery/recover-folder.ts';
 import { stepAfterRecovery } from '../after-recovery.ts';
 import type { CommandResult } from '../command.ts';
 import type { RecoverRun } from './recover-run.ts';
-
-/** The seal key opens all of a backup. */
-const EVERYTHING = { may: () => true, maySee: () => true };
 
 /** `recover --recursive`: writes a folder to the live server, or else to `--file`. */
 export async function runRecoverFolder(
@@ -22,21 +20,19 @@ export async function runRecoverFolder(
 ): Promise<CommandResult> {
   const { options, log, signal } = input;
   if (withLive === undefined) {
-    log(`\n${describeFolder(folder, EVERYTHING.maySee)}`);
-    return resultOf(saveFolder(folder, String(options.file), { ...EVERYTHING, commandFor }, log));
+    log(`\n${describeFolder(folder, FULL_ACCESS.maySee)}`);
+    return resultOf(saveFolder(folder, String(options.file), { ...FULL_ACCESS, commandFor }, log));
   }
   return withLive(async (session) => {
-    const recovery = { ...session, searchIn, commandFor };
-    const outcome = await recoverFolder(recovery, folder, options as FolderFlags, { process, log, signal });
-    return resultOf(
-      outcome,
-      outcome.failure ? undefined : await stepAfterRecovery(input, folder, outcome.report),
-    );
+    const recovery = { ...session, hasKeys: true, searchIn, commandFor };
+    const outcome = await recoverFolder(recovery, folder, options, { process, log, signal });
+    const isBack = outcome.failure === undefined && isInPlace(outcome.report);
+    return resultOf(outcome, isBack ? await stepAfterRecovery(input, folder, outcome.report) : undefined);
   });
 }
 
 function resultOf({ report, failure }: FolderOutcome, next?: Words): CommandResult {
-  const done = `${report.path}: ${report.written} written, from ${report.backup}, made ${report.made}`;
+  const done = `${report.to ?? report.path}: ${report.written} written, from ${report.backup}, made ${report.made}`;
   const notes = next === undefined ? [] : [next];
   return {
     data: { recovered: { key: report.backup }, folder: report, ...(next !== undefined && { notes }) },

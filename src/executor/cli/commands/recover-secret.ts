@@ -1,16 +1,20 @@
+import process from 'node:process';
 import type { RecoveredSecret } from '../../../api/recovered.ts';
 import { writePrivateFile } from '../../../base/new-file.ts';
 import { doubtAboutSecret } from '../../../recovery/doubts.ts';
-import { describeWriteBack } from '../../../recovery/kv-commands.ts';
+import { describeWriteBack, toFlag } from '../../../recovery/kv-commands.ts';
+import { namespaceIn } from '../../../recovery/kv-path.ts';
+import type { FolderFlags } from '../../../recovery/recover-folder.ts';
+import { writeVersion } from '../../../recovery/recover-secret.ts';
 import { chooseVersion, describeSecret, warningsAbout } from '../../../recovery/versions.ts';
 import type { CommandResult } from '../command.ts';
 import type { RecoverRun } from './recover-run.ts';
 
-/** Shows the versions of a secret, and writes one to `--file`. A doubt about the value is the failure of the result. */
-export function runRecoverSecret(
-  { input: { options }, commandFor }: RecoverRun,
+/** Shows the versions of a secret, and writes one to `--to` or `--file`. A doubt about the value is the failure of the result. */
+export async function runRecoverSecret(
+  { input: { options, env, log, signal }, withLive, commandFor }: RecoverRun,
   secret: RecoveredSecret,
-): CommandResult {
+): Promise<CommandResult> {
   const { file } = options;
   const version = chooseVersion(secret, options.secretVersion);
   const notes = warningsAbout(secret);
@@ -18,7 +22,19 @@ export function runRecoverSecret(
   const shown = describeSecret(secret);
   const failure = doubtAboutSecret(secret, options, commandFor);
   if (failure !== undefined) return { data, text: shown, failure };
-  if (typeof file !== 'string') return { data, text: `${shown}\n\nTo get the values, add --file=NEW-FILE.` };
+  if (withLive !== undefined) {
+    log(`\n${shown}`);
+    const given = { ...(options as FolderFlags), process, log, signal };
+    const outcome = await withLive((session) => writeVersion(session, secret, version, given));
+    return {
+      data: { ...data, secret: { path: secret.path, ...outcome } },
+      text: `${outcome.to}: ${outcome.written ? 1 : 0} written, from ${secret.backup}, made ${secret.made}`,
+    };
+  }
+  if (typeof file !== 'string') {
+    const next = `To write it to the server, add ${toFlag(namespaceIn(env), secret)}. To get the values, add --file=NEW-FILE.`;
+    return { data, text: `${shown}\n\n${next}` };
+  }
   writePrivateFile(file, version.data);
   return { data, text: `${shown}\n\n${file}: written.\n${describeWriteBack(secret, file)}` };
 }

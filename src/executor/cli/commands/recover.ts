@@ -25,8 +25,8 @@ export const recoverCommand: Command = {
   summary: 'get a secret, a folder or a KV engine out of a backup',
   details:
     'Opens the latest backup that has the path, with --seal-file or unseal keys. For one secret, it shows the versions ' +
-    'without their values, and writes one to --file. With --recursive, it shows a plan, asks, and writes to the server at --address. ' +
-    'The path is relative to BAO_NAMESPACE.',
+    'without their values. With --to or --recursive, it shows what the server at --address has, asks, and writes there. ' +
+    'With --file, it needs no server. Paths are relative to BAO_NAMESPACE.',
   argument: { name: 'path', description: 'path of the secret or folder, as bao kv get takes it' },
   settings: [
     ...STORE_SETTINGS,
@@ -41,10 +41,14 @@ export const recoverCommand: Command = {
       description: 'recover every secret below the path, and enable its engine if that is gone',
     },
     {
-      flags: '--overwrite',
-      description: 'with --recursive: also write secrets that have changed since the backup',
+      flags: '--to <path>',
+      description: 'write to this path of the server: the original one, or another',
     },
-    { flags: '--yes', description: 'with --recursive: do not ask' },
+    {
+      flags: '--overwrite',
+      description: 'with --recursive or --to: also replace secrets that have other values',
+    },
+    { flags: '--yes', description: 'with --recursive or --to: do not ask' },
     {
       flags: '--other-cluster',
       description: 'with --yes: overwrite secrets although the backup is of another cluster',
@@ -80,6 +84,11 @@ export const recoverCommand: Command = {
   ],
   examples: [
     {
+      comment: 'Bring back a secret that was deleted',
+      command:
+        'backup-executor recover secret/app/db --to secret/app/db --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --token-file admin.token',
+    },
+    {
       comment: 'Save a secret from a snapshot file',
       command:
         'backup-executor recover secret/app/db --backup ./any.snap --seal-file=/etc/openbao/openbao.hcl --file db.json',
@@ -99,9 +108,9 @@ export const recoverCommand: Command = {
   run: async (input) => {
     const flags = input.options as FolderFlags;
     requireFolderFlags(flags);
-    if (flags.yes === true && flags.recursive !== true) {
-      throw new Failure('config', '--yes: works only with --recursive', {
-        hint: 'One secret is not written to the server. Use --file=NEW-FILE instead, and run the command that it prints.',
+    if (flags.yes === true && flags.recursive !== true && flags.to === undefined) {
+      throw new Failure('config', '--yes: works only with --recursive or --to', {
+        hint: 'To write one secret to the server, add --to with its path.',
       });
     }
     const opener = backupOpener(input);
@@ -109,8 +118,8 @@ export const recoverCommand: Command = {
   },
 };
 
-function writesToServer({ recursive, file }: CommandInput['options']): boolean {
-  return recursive === true && file === undefined;
+function writesToServer({ recursive, to, file }: CommandInput['options']): boolean {
+  return (recursive === true || to !== undefined) && file === undefined;
 }
 
 /** The user's command with a choice. */
