@@ -160,6 +160,7 @@ RECOVER-5: recover finds the last backup that has the path, states which one, an
 RECOVER-6: recover finds a version that the server has dropped, and names the backup from before a secret or engine was created again.
 RECOVER-7: recover finds a destroyed version, takes discarded backups last, and writes no value that is in doubt unless its backup or version is named.
 RECOVER-8: recover passes over an entry that is damaged or that the API cannot address, names it with the reason, and recovers the rest.
+RECOVER-9: recover --to writes KV secrets to the path that it names, leaves the original alone, and replaces another secret only with consent.
 READ-1: Without a server, a backup shows the namespaces, mounts, audit devices, policies, secrets and versions that OpenBao or Vault had.
 READ-2: Without a server, two backups differ in just what had changed on the server between them.
 READ-3: A backup is read with the seal key, the unseal keys or the root key of its time, and not with those from before a rotation.

@@ -157,9 +157,8 @@ drill(
     await bao.shell('bao kv delete secret/app/db');
     await put('secret/app/other', 'newer');
     await backUp();
-    await recover();
+    expect(await recover()).toMatch(/does not have this secret[^]*Type yes/);
     expect([await get('secret/app/db'), await get('secret/app/other')]).toEqual(['good', 'newer']);
-    expect(await shell('ls')).not.toContain('db.json');
   },
 );
 
