@@ -144,7 +144,7 @@ test('compare shows each kind of loss, and no difference for what was recovered 
 });
 
 test('what is not KV gets its answer from one backup', async () => {
-  const { exitCode, output } = await run('recover auth/approle/role/ci');
+  const { exitCode, output } = await run('recover auth/token/roles/ci');
   expect({ exitCode, output }).toEqual({
     exitCode: 2,
     output: expect.stringContaining('is part of an auth method'),

@@ -13,7 +13,7 @@ export interface PluginRun extends RecoverOptions {
   /** Runs while the prompt is open, and returns what is typed. */
   readonly atPrompt?: () => Promise<string>;
   /** Runs before each request to the live server. */
-  readonly beforeRequest?: (method: string, path: string) => void;
+  readonly beforeRequest?: (method: string, path: string) => unknown;
 }
 
 /** A run that has ended. */
@@ -38,7 +38,7 @@ export async function runPlugin(
   const stderr = new PassThrough();
   stderr.once('data', () => void atPrompt?.().then((line) => stdin.write(`${line}\n`)));
   const request: LiveServer['node']['request'] = async (method, target, rest) => {
-    beforeRequest?.(method, target);
+    await beforeRequest?.(method, target);
     return node.request(method, target, rest);
   };
   const { report, failure } = await recoverInto(

@@ -1,14 +1,12 @@
 /** `recover --to`, with the real executor and the plugin's code. */
 import { describe, expect, test } from '@jest/globals';
 import { Failure } from '../../src/base/failure.ts';
-import type { BackupSource } from '../../src/kubectl/commands/recover-search.ts';
-import { runExecutor } from '../executor/program.ts';
 import { OracleServer } from '../reader/oracle-server.ts';
 import { Folder } from '../servers/folder.ts';
 import type { ServerProgram } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { runPlugin, type PluginRun } from './plugin.ts';
+import { backUp, ends, helpersFor } from './programs.ts';
 
 const folder = shared(() => Folder.start());
 const servers = {
@@ -17,69 +15,6 @@ const servers = {
 };
 
 const TAGGED = { max_versions: 3, custom_metadata: { owner: 'shop' } };
-const ends = (exit: number, pattern: RegExp | string) => ({ exit, output: expect.stringMatching(pattern) });
-
-/** Short ways to arrange and read a server. */
-function helpersFor(server: () => OracleServer) {
-  const put = (path: string, v: string) => server().write(path, { data: { v } });
-  const read = (path: string) => server().request<Record<string, unknown> | undefined>('GET', path);
-  const enable = async (mount: string, version: 1 | 2, namespace = ''): Promise<void> => {
-    await server().write(`${namespace}sys/mounts/${mount}`, { type: 'kv', options: { version } });
-    await until('the engine is ready', () => read(`${namespace}${mount}/config`).then(() => true));
-  };
-  return {
-    put,
-    read,
-    enable,
-    remove: (path: string) => server().request('DELETE', path),
-    /** The value of a secret in either version of the engine. */
-    valueAt: async (path: string): Promise<unknown> => {
-      const found = await read(path);
-      return ((found?.data ?? found) as { v?: unknown } | undefined)?.v;
-    },
-    /** Enables an engine of version 2, with secrets whose values are their names. */
-    fill: async (mount: string, names: readonly string[]): Promise<void> => {
-      await enable(mount, 2);
-      for (const name of names) await put(`${mount}/data/${name}`, name);
-    },
-    tokenWith: async (name: string, paths: Record<string, string[]>, namespace = ''): Promise<string> => {
-      const rules = Object.entries(paths).map(([glob, capabilities]) => [glob, { capabilities }] as const);
-      const policy = JSON.stringify({ path: Object.fromEntries(rules) });
-      await server().write(`${namespace}sys/policies/acl/${name}`, { policy });
-      const made = await server().write<{ auth: { client_token: string } }>(`${namespace}auth/token/create`, {
-        policies: [name],
-      });
-      return made.auth.client_token;
-    },
-  };
-}
-
-/** Makes the first backup in an empty store, and returns both programs. */
-async function backUp(server: OracleServer) {
-  const { container, token: root, keys } = server.access;
-  const env = {
-    ...{ BACKUP_PROVIDER: 'file', BACKUP_BUCKET: await folder().newBucket(), BACKUP_CLUSTER: 'bao' },
-    ...{ BAO_ADDR: container.address, BAO_TOKEN: root, BACKUP_HEALTH_SILENCE: '30s' },
-    REHEARSAL_UNSEAL_KEYS_FILE: '{keys}',
-  };
-  const run = (args: readonly string[], more = {}) =>
-    runExecutor({ args, env: { ...env, ...more }, files: { keys: keys.join('\n') } });
-  const executor = async (line: string, more = {}) => {
-    const { exitCode, stdout, stderr, report } = await run(line.split(' '), more);
-    return { exit: exitCode, output: stderr + stdout, report };
-  };
-  const source: BackupSource = {
-    runExecutor: async ([command, ...args]) => {
-      // An older executor would refuse it.
-      expect(args.filter((flag) => flag.startsWith('--to'))).toEqual([]);
-      return JSON.parse((await run([command, '--output=json', ...args])).stdout) as Record<string, unknown>;
-    },
-  };
-  const plugin = (path: string, { token = root, ...options }: PluginRun & { readonly token?: string }) =>
-    runPlugin({ address: container.address, token }, source, path, options);
-  expect(await executor('backup')).toMatchObject({ exit: 0 });
-  return { executor, plugin };
-}
 
 describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
   const server = servers[program];
@@ -88,7 +23,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
   test('RECOVER-9: a secret comes back in its place or beside the original, and replaces another only with consent', async () => {
     await fill('one', ['app/db', 'app/other']);
     await server().write('one/metadata/app/db', TAGGED);
-    const { executor, plugin } = await backUp(server());
+    const { executor, plugin } = await backUp(server(), folder());
     await remove('one/metadata/app/db');
 
     const inPlace = 'recover one/app/db --to one/app/db';
@@ -123,7 +58,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
     const names = ['missing', 'other', 'deleted', 'rich'];
     await fill('many', [...names.map((name) => `app/${name}`), 'copy/other', 'copy/deleted']);
     await server().write('many/metadata/app/rich', TAGGED);
-    const { executor } = await backUp(server());
+    const { executor } = await backUp(server(), folder());
     await remove('many/data/copy/deleted');
     for (const value of ['earlier', 'app/rich']) await put('many/data/copy/rich', value);
     await put('many/data/app/missing', 'later');
@@ -152,7 +87,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
     await server().write('rich/data/empty', { data: {} });
     await enable('plain', 1);
     await server().write('plain/app/db', { v: 'plain' });
-    const { executor, plugin } = await backUp(server());
+    const { executor, plugin } = await backUp(server(), folder());
 
     const lost = String.raw`metadata \(max_versions, custom_metadata\)`;
     expect(await executor('recover rich/db --to plain/one --yes')).toMatchObject(ends(0, `${lost} is left`));
@@ -177,7 +112,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
     await server().write('whole/metadata/a', TAGGED);
     await server().write('sys/mounts/whole/tune', { description: 'of the shop' });
     await enable('bystander', 2);
-    const { executor, plugin } = await backUp(server());
+    const { executor, plugin } = await backUp(server(), folder());
 
     for (const [index, last] of ['config', 'metadata/a', 'data/a'].entries()) {
       const to = `again/${index}`;
@@ -203,7 +138,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
     await server().write('sys/mounts/keys', { type: 'transit' });
     await server().write('sys/auth/people', { type: 'userpass' });
     await enable('deep/below', 1);
-    const { plugin } = await backUp(server());
+    const { plugin } = await backUp(server(), folder());
     const writes: string[] = [];
     const beforeRequest = (method: string, path: string): void => {
       if (method === 'POST' && path !== 'sys/capabilities-self') writes.push(path);
@@ -229,7 +164,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
 
   test('RECOVER-9: the plugin copies only what the token may read at the original, and write at the destination', async () => {
     await fill('narrow', ['app/open', 'app/hidden', 'app/stuck', 'vip/key']);
-    const { executor, plugin } = await backUp(server());
+    const { executor, plugin } = await backUp(server(), folder());
     const token = await tokenWith('narrow', {
       'narrow/data/app/open': ['read'],
       'narrow/data/app/stuck': ['read'],
@@ -254,7 +189,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
   test('RECOVER-9: a value in doubt is not written, and the printed command keeps the destination', async () => {
     await fill('doubt', ['db', 'db']);
     await server().write('doubt/destroy/db', { versions: [2] });
-    const { executor } = await backUp(server());
+    const { executor } = await backUp(server(), folder());
     const refused = await executor('recover doubt/db --to doubt/copy --yes');
     expect(refused).toMatchObject({ exit: 25 });
     expect(await read('doubt/metadata/copy')).toBeUndefined();
@@ -273,7 +208,7 @@ describe('with namespaces', () => {
       await server().write(path);
     for (const namespace of ['team/a/', 'team/b/']) await enable('kv', 2, namespace);
     await put('team/a/kv/data/app/db', 'of a');
-    const { executor, plugin } = await backUp(server());
+    const { executor, plugin } = await backUp(server(), folder());
     const inTeam = (line: string) => executor(`recover ${line} --yes`, { BAO_NAMESPACE: 'team' });
 
     expect(await inTeam('a/kv/app/db --to b/kv/db')).toMatchObject({

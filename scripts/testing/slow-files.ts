@@ -107,6 +107,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/operator/audit-restore.test.ts': 4,
   'integration/e2e/drills/namespace.test.ts': 5,
   'integration/e2e/drills/recover.test.ts': 4,
+  'integration/e2e/drills/items.test.ts': 4,
   'integration/e2e/drills/locked-out.test.ts': 3,
   'integration/e2e/operator/moving.test.ts': 2,
   'integration/e2e/operator/last-copy.test.ts': 1,

@@ -8,6 +8,9 @@ export type Part = (typeof PARTS)[number];
 /** Categories of later executors. They have a field of their own, since older plugins refuse an unknown one in `parts`. */
 export const MORE_PARTS = ['password policies', 'metadata of secrets', 'versions of secrets'] as const;
 
+/** The category of the secrets engines of which only this is known: whether their lasting entries differ. */
+export const OTHER_ENGINES = 'data of other engines';
+
 const names = z.array(z.string());
 const differenceSchema = z.object({ added: names, removed: names, changed: names });
 const comparedSchema = z.object({
@@ -19,6 +22,8 @@ const comparedSchema = z.object({
   clusters: z.object({ from: z.string(), to: z.string() }).optional(),
   parts: z.record(z.enum(PARTS), differenceSchema),
   moreParts: z.partialRecord(z.enum(MORE_PARTS), differenceSchema).optional().catch(undefined),
+  /** By the plural of a kind of item, and under {@link OTHER_ENGINES}. Absent from reports of older executors. */
+  items: z.record(z.string(), differenceSchema).optional(),
   /** The UUID of each secrets engine by its path, in the backups that have it. Absent from reports of older executors. */
   engineIds: z
     .record(z.string(), z.object({ from: z.string().optional(), to: z.string().optional() }))

@@ -20,6 +20,8 @@ export const previewSchema = z.object({
   clusters: z.object({ backup: z.string(), live: z.string() }).optional(),
   /** By the categories of `difference.ts`. Later executors may have more. */
   parts: z.record(z.string(), z.object({ disappears: names, changes: names, comesBack: names })),
+  /** Whether `parts` has the items of other engines and of auth methods. Absent from reports of older executors. */
+  comparesItems: z.boolean().optional(),
   /** Namespaces that are `sealed` or `locked` on either side. */
   skipped: z.array(z.object({ namespace: z.string(), reason: z.string() })),
   /** Secrets and folders that either side lists but cannot return. */

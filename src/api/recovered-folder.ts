@@ -1,5 +1,13 @@
 import * as z from 'zod';
-import { locationSchema, missSchema, originSchema, secretSchema, valuesSchema } from './recovered.ts';
+import { itemsSchema } from './recovered-items.ts';
+import {
+  locationSchema,
+  missSchema,
+  olderBackupSchema,
+  originSchema,
+  secretSchema,
+  valuesSchema,
+} from './recovered.ts';
 
 const namesSchema = z.array(z.string()).readonly();
 
@@ -22,15 +30,6 @@ const engineSettingsSchema = z.object({
   enable: valuesSchema,
   /** What is not a default in the `config` of KV version 2. */
   config: valuesSchema,
-});
-
-const olderBackupSchema = z.object({
-  backup: z.string(),
-  made: z.string(),
-  /** Its secrets in the folder that the chosen backup lacks, or has as deleted. */
-  names: namesSchema,
-  /** Key or file of the backup whose restore has discarded the data of this one. */
-  rolledBackTo: z.string().optional(),
 });
 
 const folderSchema = locationSchema.extend({
@@ -71,8 +70,9 @@ const folderSchema = locationSchema.extend({
 
 const hitSchema = z.union([z.object({ folder: folderSchema }), z.object({ secret: secretSchema })]);
 
-/** The result of a search in backups, for a secret or a folder. */
+/** The result of a search in backups, for a secret, a folder, or other items. */
 export const foundSchema = z.union([
+  z.object({ items: itemsSchema }),
   hitSchema,
   z.object({
     miss: missSchema,
@@ -87,7 +87,5 @@ export type RecoveredFolder = Readonly<z.output<typeof folderSchema>>;
 export type FolderSecret = Readonly<z.output<typeof folderSecretSchema>>;
 /** How its secrets engine was set up. */
 export type EngineSettings = Readonly<z.output<typeof engineSettingsSchema>>;
-/** An older backup that has more of the folder. */
-export type OlderBackup = Readonly<z.output<typeof olderBackupSchema>>;
 /** See {@link foundSchema}. */
 export type Found = Readonly<z.output<typeof foundSchema>>;

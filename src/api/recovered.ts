@@ -47,6 +47,16 @@ export const originSchema = z.object({
   passedOver: z.string().optional(),
 });
 
+/** See {@link OlderBackup}. */
+export const olderBackupSchema = z.object({
+  backup: z.string(),
+  made: z.string(),
+  /** Its secrets or items in the folder that the chosen backup lacks, or has as deleted. */
+  names: z.array(z.string()).readonly(),
+  /** Key or file of the backup whose restore has discarded the data of this one. */
+  rolledBackTo: z.string().optional(),
+});
+
 /** See {@link RecoveredSecret}. */
 export const secretSchema = locationSchema.extend({
   /** From the root namespace, such as `team/secret/app/db`. */
@@ -87,6 +97,8 @@ export const missSchema = z.object({
 
 /** The backup that values are from, and the newer ones that may have others. */
 export type Origin = Readonly<z.output<typeof originSchema>>;
+/** An older backup that has more of a folder. */
+export type OlderBackup = Readonly<z.output<typeof olderBackupSchema>>;
 /** Where a backup has a secret. */
 export type SecretLocation = Readonly<z.output<typeof locationSchema>>;
 /** A secret in a backup, with its values. */

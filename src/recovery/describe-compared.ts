@@ -1,7 +1,10 @@
 import { MORE_PARTS, PARTS, type Compared } from '../api/difference.ts';
+import type { Preview } from '../api/preview.ts';
 import { printableName } from './versions.ts';
 
 const NOT_COMPARED =
+  'Not compared: users and settings of auth methods, identities, issued certificates, and other settings.';
+const NOT_COMPARED_BY_OLDER =
   'Not compared: users and roles of auth methods, identities, settings, and the data of engines other than KV.';
 const OLDER_EXECUTOR =
   'The backup executor is older than this plugin. It misses changes of the policy default, mounts that were enabled again, ' +
@@ -9,10 +12,12 @@ const OLDER_EXECUTOR =
 
 /** Formats the differences, one per line. */
 export function describeCompared(compared: Compared): string {
-  const { from, to, clusters, parts, moreParts, engineIds = {} } = compared;
+  const { from, to, clusters, parts, moreParts, items, engineIds = {} } = compared;
   const withId = (path: string): string => printableName(path) + describeIds(engineIds[path]);
   const lines = PARTS.flatMap((part) =>
     section(part, parts[part], part === 'secrets engines' ? withId : undefined),
+  ).concat(
+    Object.entries(items ?? {}).flatMap(([title, difference]) => section(printableName(title), difference)),
   );
   // A report of lost data names its engine by the UUID alone, also if that engine is still there.
   const listed = new Set(Object.values(parts['secrets engines']).flat());
@@ -30,7 +35,7 @@ export function describeCompared(compared: Compared): string {
       ? []
       : ['', 'secrets engines in both backups', ...kept.map((path) => `    ${withId(path)}`)]),
     '',
-    ...describeGaps(compared),
+    ...describeGaps({ ...compared, comparesItems: items !== undefined }),
   ].join('\n');
 }
 
@@ -38,12 +43,13 @@ export function describeCompared(compared: Compared): string {
 export function describeGaps({
   skipped,
   unreadable = [],
-}: Pick<Compared, 'skipped' | 'unreadable'>): string[] {
+  comparesItems,
+}: Pick<Compared, 'skipped' | 'unreadable'> & Pick<Preview, 'comparesItems'>): string[] {
   const namespaces = skipped?.map(
     ({ namespace, reason }) => `Not compared: the namespace ${printableName(namespace)}, which is ${reason}.`,
   );
   return [
-    NOT_COMPARED,
+    comparesItems === true ? NOT_COMPARED : NOT_COMPARED_BY_OLDER,
     ...(namespaces ?? [OLDER_EXECUTOR]),
     ...unreadable.map(
       (path) => `Not compared: ${printableName(path)}, which OpenBao lists but does not return.`,

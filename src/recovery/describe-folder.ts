@@ -1,4 +1,5 @@
-import type { OlderBackup, RecoveredFolder } from '../api/recovered-folder.ts';
+import type { RecoveredFolder } from '../api/recovered-folder.ts';
+import type { OlderBackup } from '../api/recovered.ts';
 import { shellWord } from '../base/shell.ts';
 import { isSameMount, type Destination } from './destination.ts';
 import type { EngineAction } from './live/engine.ts';

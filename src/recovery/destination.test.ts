@@ -24,7 +24,7 @@ test.each([
   [{ to: 'kv/a\u009b2J\n' }, 'kv/a%C2%9B2J%0A has a character that is not printable'],
   [{ to: 'kv/../sys/a' }, 'the segment . or ..'],
 ])('the flags %j are refused before a search', (flags, message) => {
-  expect(() => requireFolderFlags(flags)).toThrow(message);
+  expect(() => requireFolderFlags(flags, false)).toThrow(message);
 });
 
 test.each([

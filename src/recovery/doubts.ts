@@ -1,5 +1,6 @@
 /** Why the values that a search has found may not be the last ones that the server had. Nothing is written then, until the user chooses. */
 import type { Found, RecoveredFolder } from '../api/recovered-folder.ts';
+import type { RecoveredItems } from '../api/recovered-items.ts';
 import type { Origin, RecoveredSecret } from '../api/recovered.ts';
 import { Failure } from '../base/failure.ts';
 import { shellWord } from '../base/shell.ts';
@@ -82,9 +83,29 @@ export function doubtAboutFolder(
   return refusal(folder, doubts, undefined, commandFor);
 }
 
-/** A result for the plugin. Older plugins would write doubtful values, so they get a miss: only newer ones know `withheld`. */
+/** Refuses items whose contents are in doubt. They have no times that would show whether a restore has kept them. */
+export function doubtAboutItems(found: RecoveredItems, commandFor: CommandFor): Failure | undefined {
+  if (found.isNamed) return undefined;
+  return refusal(
+    found,
+    [...ofNewerBackups(found), ...ofRestore(found, 'the backup that has it')],
+    undefined,
+    commandFor,
+  );
+}
+
+/** A result for the plugin. Older plugins would write doubtful values and know no items, so they get a miss: they ignore the other field. */
 export function withholdDoubtful(found: Found, named: Named): Found {
   if ('miss' in found) return found;
+  if ('items' in found) {
+    const { path } = found.items;
+    const failure = {
+      code: 'config',
+      message: `${path}: is no KV secret`,
+      hint: 'To recover it, upgrade the plugin.',
+    };
+    return { ...found, miss: { failure, readPath: path } };
+  }
   const all = 'folder' in found ? found.folder.secrets.map(({ name }) => name) : [];
   const [where, doubt] =
     'folder' in found

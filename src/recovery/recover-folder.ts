@@ -1,4 +1,5 @@
-import type { OlderBackup, RecoveredFolder } from '../api/recovered-folder.ts';
+import type { RecoveredFolder } from '../api/recovered-folder.ts';
+import type { OlderBackup } from '../api/recovered.ts';
 import { Failure } from '../base/failure.ts';
 import { requireNewFile, writePrivateFile } from '../base/new-file.ts';
 import { confirm, type Terminal } from '../base/prompt.ts';
@@ -90,22 +91,27 @@ export interface FolderOutcome {
 }
 
 /** Whether a recovery has written to the path that the backup has. */
-export function isInPlace({ path, to = path }: FolderReport): boolean {
+export function isInPlace({ path, to = path }: Pick<FolderReport, 'path' | 'to'>): boolean {
   return to === path;
 }
 
 /**
  * Refuses flags that do not go together, and a file that cannot be written, before a search takes its time.
+ * @param mayBeItem whether the path may be that of an item. If a secret is found there, call this again.
  * @throws {Failure} `config`
  */
-export function requireFolderFlags({ recursive, overwrite, secretVersion, file, to }: FolderFlags): void {
+export function requireFolderFlags(
+  { recursive, overwrite, secretVersion, file, to }: FolderFlags,
+  mayBeItem: boolean,
+): void {
   if (to !== undefined) requireValidTo(to, { recursive, file });
   if (recursive === true && secretVersion !== undefined) {
     throw new Failure('config', '--secret-version: works only for one secret', {
       hint: 'Remove it, or --recursive. For a folder as it was earlier, use --before.',
     });
   }
-  if (overwrite === true && to === undefined && (recursive !== true || file !== undefined)) {
+  const hasPlan = recursive === true || to !== undefined || mayBeItem;
+  if (overwrite === true && (!hasPlan || file !== undefined)) {
     throw new Failure('config', '--overwrite: works only with --recursive or --to, and without --file', {
       hint: 'Remove it. One secret is overwritten after you confirm, and a file never is.',
     });

@@ -1,19 +1,14 @@
 import { expect, test } from '@jest/globals';
 import { forEachConcurrently } from '../../../src/base/concurrently.ts';
 import { retry } from '../../../src/base/time.ts';
-import { Secret } from '../../../src/kube/kinds.ts';
-import { textIn } from '../../../src/kube/secret-value.ts';
-import { logIn } from '../../../src/kubectl/commands/login/token.ts';
-import { PASSWORD } from '../../../src/model/administrator.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
-import { API_PORT, namesOf } from '../../../src/model/names.ts';
-import { OpenBaoNode } from '../../../src/openbao/node.ts';
 import { keysIn } from '../../../src/recovery/kv-path.ts';
 import { shared } from '../../servers/shared.ts';
-import { applyCluster, untilCondition } from '../harness/managed.ts';
+import { untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';
+import { administeredCluster } from './administered.ts';
 import { drill } from './drill.ts';
 
 const TIMEOUT = 400_000;
@@ -26,30 +21,7 @@ const space = shared(() => TestNamespace.create('drill-recover'));
 const s3 = shared(() => StoreInCluster.open('s3'));
 const terminal = shared(() => Terminal.open(space().name));
 
-/** The shortest manifest, so that the terminal needs no token, and a client with the administrator's. */
-const bao = shared(async () => {
-  const { target } = await s3().backupFrom(space());
-  await applyCluster(space(), 'bao', {
-    replicas: 1,
-    backup: { schedule: '0 3 1 1 *', target, retention: { maxCount: 30 } },
-  });
-  await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });
-  const names = namesOf({ metadata: { name: 'bao', namespace: space().name, uid: '', generation: 1 } });
-  const textOf = async (name: string, key: string): Promise<string> =>
-    textIn(await space().until(Secret, name, 'exists', () => true), key) ?? '';
-  const forward = await space().forward('bao-0', API_PORT);
-  const [address, ca] = [`https://${forward.host}`, await textOf(names.certificate, 'ca.crt')];
-  const password = { secret: names.admin, value: await textOf(names.admin, PASSWORD) };
-  const token = await logIn({ address, ca, close: () => undefined }, password, AbortSignal.timeout(60_000));
-  const node = new OpenBaoNode({ timeout: 120_000, ca }, address);
-  return {
-    request: (method: string, path: string, body?: object) => node.request(method, path, { token, body }),
-    [Symbol.asyncDispose]: async () => {
-      node.close();
-      await forward[Symbol.asyncDispose]();
-    },
-  };
-});
+const bao = shared(() => administeredCluster(space(), s3()));
 
 async function backUp(): Promise<void> {
   expect(await terminal().type('kubectl openbao backup --wait')).toMatchObject({ code: 0 });

@@ -17,8 +17,8 @@ const OF_BACKUP = ['config', 'origin', ...SERVER_SETTINGS, ...STORE_SETTINGS, ..
 /** The step that follows a complete recovery into the live server; undefined if its engine causes no alarm. Never rejects. */
 export async function stepAfterRecovery(
   input: CommandInput,
-  { mountId = '' }: RecoveredFolder,
-  { engineAction }: FolderReport,
+  { mountId = '' }: Pick<RecoveredFolder, 'mountId'>,
+  { engineAction }: Pick<FolderReport, 'engineAction'>,
 ): Promise<Words | undefined> {
   const { settings, flags = {} } = input;
   // The secrets are back, which a store that cannot be listed must not hide.

@@ -69,8 +69,8 @@ export interface Command {
   readonly options?: readonly CommandOption[];
   /** Reports each run to the URLs in the variables of this name. Without the setting `kind`, it gets the flag `--scheduled`. */
   readonly notifies?: NotifyingCommand;
-  /** Whether a command with `--yes` asks at all with these options; the default is true. */
-  readonly asks?: (options: CommandInput['options']) => boolean;
+  /** Whether a command with `--yes` asks at all with these options and this argument; the default is true. */
+  readonly asks?: (options: CommandInput['options'], argument: string) => boolean;
   readonly run: (input: CommandInput) => Promise<CommandResult>;
 }
 

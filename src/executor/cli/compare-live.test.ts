@@ -116,7 +116,7 @@ test('names what a restore would do, with the counts first', async () => {
     '',
     'No key changes.',
     '',
-    expect.stringMatching(/^Not compared: users and roles/),
+    expect.stringMatching(/^Not compared: users and settings/),
     '',
   ]);
 });

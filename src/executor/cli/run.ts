@@ -94,7 +94,7 @@ function warningsOf(
 }
 
 function mayAsk({ options = [], asks }: Command, input: RunInput): boolean {
-  if (asks?.(input.options) === false) return false;
+  if (asks?.(input.options, input.argument) === false) return false;
   return options.some(({ flags }) => flags === '--yes') && input.options.yes !== true;
 }
 

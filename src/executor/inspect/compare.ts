@@ -1,15 +1,26 @@
-import { createHash } from 'node:crypto';
-import { PARTS, type Compared, type Part } from '../../api/difference.ts';
+import { hash } from 'node:crypto';
+import { OTHER_ENGINES, PARTS, type Compared, type Part } from '../../api/difference.ts';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
-import { wasDeleted, type Metadata, type OpenedBackup } from '../../archive/opened-backup.ts';
+import { isBuiltIn } from '../../archive/lasting-entries.ts';
+import {
+  UnreadableEntry,
+  wasDeleted,
+  type Metadata,
+  type MountStorage,
+  type OpenedBackup,
+} from '../../archive/opened-backup.ts';
+import { KINDS, kindsOf } from '../../recovery/kinds/kinds.ts';
 import type { KvPath } from '../../recovery/kv-path.ts';
 import { changedSettings } from '../../recovery/kv-settings.ts';
+import { listItems, mountIn, pathOf, type MountInBackup } from './items.ts';
 import { walkFolder } from './walk-folder.ts';
 
 /** The names in a backup, each with a short text that changes with what it stands for. */
 export interface Contents extends Readonly<Record<Part | 'password policies', Map<string, string>>> {
   /** The secrets of KV version 2, also deleted ones. */
   readonly histories: Map<string, SecretHistory>;
+  /** The items of engines and auth methods, by the categories of {@link Compared.items}. */
+  readonly items: Map<string, Map<string, string>>;
   readonly clusterId: string;
   /** The UUIDs of the secrets engines, by their paths. */
   readonly engineIds: Map<string, string>;
@@ -27,9 +38,6 @@ interface SecretHistory {
   readonly latest: string;
 }
 
-/** Every namespace has these secrets engines. */
-const BUILT_IN_ENGINES: ReadonlySet<string> = new Set(['sys/', 'identity/', 'cubbyhole/']);
-
 /** Lists everything in a backup, in all its namespaces. Values are read only to see whether they have changed. */
 export async function contentsOf(backup: OpenedBackup): Promise<Contents> {
   const parts = Object.fromEntries(PARTS.map((part) => [part, new Map()])) as Record<
@@ -40,6 +48,7 @@ export async function contentsOf(backup: OpenedBackup): Promise<Contents> {
     ...parts,
     'password policies': new Map<string, string>(),
     histories: new Map<string, SecretHistory>(),
+    items: new Map<string, Map<string, string>>(),
     clusterId: backup.clusterId,
     engineIds: new Map<string, string>(),
     skipped: new Map<string, string>(),
@@ -51,8 +60,10 @@ export async function contentsOf(backup: OpenedBackup): Promise<Contents> {
 
 async function addNamespace(backup: OpenedBackup, namespace: string, found: Contents): Promise<void> {
   // The UUID shows a mount that was disabled and enabled again, which has lost its data.
-  for (const [path, { type, uuid }] of await backup.mounts(namespace, 'auth')) {
-    if (path !== 'token/') found['auth methods'].set(namespace + path, `${type} ${uuid}`);
+  for (const [path, entry] of await backup.mounts(namespace, 'auth')) {
+    if (path === 'token/') continue;
+    found['auth methods'].set(namespace + path, `${entry.type} ${entry.uuid}`);
+    await addItems(backup, mountIn(namespace, 'auth', [path, entry]), found);
   }
   for (const [part, kind] of [
     ['policies', 'acl'],
@@ -72,12 +83,43 @@ async function addNamespace(backup: OpenedBackup, namespace: string, found: Cont
 
 async function addEngines(backup: OpenedBackup, namespace: string, found: Contents): Promise<void> {
   for (const [mount, entry] of await backup.mounts(namespace, 'mounts')) {
-    if (BUILT_IN_ENGINES.has(mount)) continue;
+    if (isBuiltIn(entry)) continue;
     const engine = engineOf(entry);
     found['secrets engines'].set(namespace + mount, `${entry.type} ${engine} ${entry.uuid}`);
     if (entry.uuid !== undefined) found.engineIds.set(namespace + mount, entry.uuid);
     if (isKv(entry)) await addSecrets(backup, { namespace, mount, engine, name: '' }, found);
+    else await addItems(backup, mountIn(namespace, 'mounts', [mount, entry]), found);
   }
+}
+
+async function addItems(backup: OpenedBackup, mount: MountInBackup, found: Contents): Promise<void> {
+  const prefix = mount.namespace + mount.mount;
+  const add = (category: string, name: string, value: unknown): void => {
+    found.items.set(
+      category,
+      (found.items.get(category) ?? new Map<string, string>()).set(name, jsonHash(value)),
+    );
+  };
+  try {
+    for (const item of await listItems(backup, mount))
+      add(item.kind.noun[1], prefix + pathOf(item), item.fields);
+    if (mount.table === 'mounts' && kindsOf(mount.type).length === 0)
+      add(
+        OTHER_ENGINES,
+        prefix,
+        await digestsOf(await backup.storage(mount.namespace, 'mounts', mount.path)),
+      );
+  } catch (error) {
+    if (!(error instanceof UnreadableEntry)) throw error;
+    found.unreadable.add(prefix);
+  }
+}
+
+async function digestsOf(storage: MountStorage): Promise<[key: string, digest: string][]> {
+  const digests: [string, string][] = [];
+  for (const key of storage.keys.toSorted())
+    digests.push([key, hash('sha256', (await storage.read(key)) ?? '')]);
+  return digests;
 }
 
 async function addSecrets(backup: OpenedBackup, engine: KvPath, found: Contents): Promise<void> {
@@ -115,9 +157,7 @@ async function latestValues(
 }
 
 function jsonHash(value: unknown): string {
-  return createHash('sha256')
-    .update(JSON.stringify(value ?? ''))
-    .digest('hex');
+  return hash('sha256', JSON.stringify(value ?? ''));
 }
 
 /** What was added, removed and changed from one backup to a later one. What cannot be read in one of them is left out of both. */
@@ -129,14 +169,14 @@ export function compareContents(older: Contents, newer: Contents): Omit<Compared
   const isCompared = (name: string): boolean =>
     !skipped.some(({ namespace }) => name !== namespace && name.startsWith(namespace));
   const unreadable = [...older.unreadable.union(newer.unreadable)].toSorted();
-  const isComparedSecret = (name: string): boolean =>
+  const isReadable = (name: string): boolean =>
     isCompared(name) &&
     !unreadable.some((path) => name === path || (path.endsWith('/') && name.startsWith(path)));
   const parts = PARTS.map((part) => [
     part,
-    differenceOf(older[part], newer[part], part === 'secrets' ? isComparedSecret : isCompared),
+    differenceOf(older[part], newer[part], part === 'secrets' ? isReadable : isCompared),
   ]);
-  const histories = [...older.histories.keys()].filter(isComparedSecret).toSorted();
+  const histories = [...older.histories.keys()].filter(isReadable).toSorted();
   const hasOtherSettings = (name: string): boolean =>
     newer.histories.has(name) && newer.histories.get(name)?.settings !== older.histories.get(name)?.settings;
   const engines = [...new Set([...older.engineIds.keys(), ...newer.engineIds.keys()])].filter(isCompared);
@@ -153,6 +193,7 @@ export function compareContents(older: Contents, newer: Contents): Omit<Compared
         changed: [],
       },
     },
+    items: compareItems(older, newer, isReadable),
     engineIds: Object.fromEntries(
       engines
         .toSorted()
@@ -161,6 +202,28 @@ export function compareContents(older: Contents, newer: Contents): Omit<Compared
     skipped,
     unreadable,
   };
+}
+
+/** An engine that only one backup has is listed as a secrets engine already. */
+function compareItems(
+  older: Contents,
+  newer: Contents,
+  isCompared: (name: string) => boolean,
+): Compared['items'] {
+  const none = new Map<string, string>();
+  const categories = [...KINDS.map(({ noun }) => noun[1]), OTHER_ENGINES].filter(
+    (each) => older.items.has(each) || newer.items.has(each),
+  );
+  return Object.fromEntries(
+    categories.map((category) => {
+      const difference = differenceOf(
+        older.items.get(category) ?? none,
+        newer.items.get(category) ?? none,
+        isCompared,
+      );
+      return [category, category === OTHER_ENGINES ? { ...difference, added: [], removed: [] } : difference];
+    }),
+  );
 }
 
 function differenceOf(

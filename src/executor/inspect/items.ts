@@ -51,3 +51,13 @@ export async function listItems(backup: OpenedBackup, mount: MountInBackup): Pro
     for (const [name, fields] of await kind.list(source)) items.push({ kind, name, fields });
   return items;
 }
+
+/** The API path of an item in its mount. */
+export function pathOf({ kind, name }: Pick<ListedItem, 'kind' | 'name'>): string {
+  return kind.folder + name;
+}
+
+/** Whether a server would take a path in a mount for that of an item. */
+export function isNamed(item: ListedItem, path: string): boolean {
+  return pathOf(item) === (item.kind.isLowerCase === true ? path.toLowerCase() : path);
+}

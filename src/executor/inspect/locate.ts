@@ -1,11 +1,13 @@
 import type { Miss, SecretLocation } from '../../api/recovered.ts';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
+import { isBuiltIn } from '../../archive/lasting-entries.ts';
 import type { Mount, MountTables } from '../../archive/opened-backup.ts';
+import { kindsOf } from '../../recovery/kinds/kinds.ts';
 import { mountIn, type MountInBackup } from './items.ts';
 
 /** A backup does not have what is searched. A miss has a failure if its cause is more specific than "not found". */
 export type Absence =
-  | { readonly miss: Partial<Miss>; readonly deletions?: Deletions }
+  | { readonly miss: Partial<Miss>; readonly deletions?: Deletions; readonly mountId?: string | undefined }
   /** Its namespace is sealed or locked, so the backup may have it. */
   | { readonly closed: Required<Miss['failure']> };
 
@@ -31,14 +33,11 @@ export interface InMount {
   readonly rest: string;
 }
 
-/** Paths that no KV engine and no namespace can have, with what they are. */
-const BUILT_IN = [
-  ['auth/', 'part of an auth method'],
-  ['sys/policies/', 'a policy'],
-  ['sys/policy/', 'a policy'],
-  ['sys/', 'a setting of OpenBao'],
-  ['identity/', 'part of the identities'],
-] as const;
+/** What a path is, by the type of a mount that every namespace has. */
+const BUILT_IN: Readonly<Record<string, string>> = {
+  system: 'is a setting of OpenBao',
+  identity: 'is part of the identities',
+};
 
 /**
  * Finds the KV engine of a path in a backup.
@@ -48,10 +47,7 @@ export async function locate(backup: MountTables, path: string): Promise<Located
   const found = await findMount(backup, path);
   if (!('mount' in found)) return found;
   const { namespace, mount, entry } = found.mount;
-  const builtIn = BUILT_IN.find(([prefix]) => `${mount}${found.rest}/`.startsWith(prefix))?.[1];
-  if (builtIn !== undefined) return { miss: { ...notKv(path, `is ${builtIn}`), isFinal: namespace === '' } };
-  if (!isKv(entry))
-    return { miss: notKv(path, `${namespace}${mount} is a secrets engine of type ${entry.type}`) };
+  if (!isKv(entry)) return cannotRecover(path, found);
   const location = { namespace, mount, engine: engineOf(entry), name: found.rest, mountId: entry.uuid };
   return { entry, location };
 }
@@ -88,11 +84,25 @@ async function findInChild(backup: MountTables, path: string, parent: string): P
   return { closed: { code: state === 'sealed' ? 'server-sealed' : 'server-failed', message, hint } };
 }
 
-function notKv(path: string, what: string): Partial<Miss> {
+/** The miss for a path of which nothing can be recovered. It says what can. */
+export function cannotRecover(
+  path: string,
+  { mount: { namespace, mount, type, table, entry } }: InMount,
+): Absence {
+  const what =
+    table === 'auth'
+      ? `is part of an auth method of type ${entry.type}`
+      : (BUILT_IN[type] ?? `${namespace}${mount} is a secrets engine of type ${entry.type}`);
+  const can = kindsOf(type).map(({ noun, folder }) => `${noun[1]} (${mount}${folder})`);
   const hint =
-    'Only engines of type kv can be recovered, so it was not looked for. To read it, restore a backup into a second, isolated server: ' +
-    'see docs/outage/restore.md#isolate-a-second-cluster. To get it back, restore a whole backup, which undoes all later changes.';
-  return { readPath: path, failure: { code: 'config', message: `${path}: ${what}`, hint } };
+    `${can.length === 0 ? 'Nothing of it can be recovered' : `Only these can be recovered there: ${can.join(', ')}`}. ` +
+    'To read it, restore a backup into a second, isolated server: see docs/outage/restore.md#isolate-a-second-cluster. ' +
+    'To get it back, restore a whole backup, which undoes all later changes.';
+  // An older backup may have had a KV engine at the path of another engine, or of a namespace.
+  const isFinal = namespace === '' && (table === 'auth' || isBuiltIn(entry));
+  return {
+    miss: { readPath: path, isFinal, failure: { code: 'config', message: `${path}: ${what}`, hint } },
+  };
 }
 
 function aboveMounts(path: string): Absence {

@@ -20,8 +20,8 @@ export function previewOf(
     histories: new Map([...side.histories].filter(isAlike)),
   });
   const [before, after] = [alike(live), alike(backup)];
-  const { parts, moreParts, clusters, skipped = [], unreadable = [] } = compareContents(before, after);
-  const effects = Object.entries({ ...parts, ...moreParts }).map(
+  const { parts, moreParts, items, clusters, skipped = [], unreadable = [] } = compareContents(before, after);
+  const effects = Object.entries({ ...parts, ...moreParts, ...items }).map(
     ([part, { removed, changed, added }]) =>
       [part, { disappears: removed, changes: changed, comesBack: added }] as const,
   );
@@ -34,6 +34,7 @@ export function previewOf(
   return {
     ...(clusters && { clusters: { backup: clusters.to, live: clusters.from } }),
     parts: { ...Object.fromEntries(effects), [VERSIONS]: versions },
+    comparesItems: true,
     skipped,
     unreadable,
     unfinished: [...backup.engineIds].filter(([, uuid]) => unfinished.has(uuid)).map(([path]) => path),

@@ -1,4 +1,3 @@
-import * as z from 'zod';
 import type { EngineSettings, FolderSecret, RecoveredFolder } from '../../api/recovered-folder.ts';
 import type { SecretLocation } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
@@ -11,6 +10,7 @@ import {
   type Metadata,
   type OpenedBackup,
 } from '../../archive/opened-backup.ts';
+import { enableRequest } from './enable-request.ts';
 import { locate, type Absence, type Deletion, type Deletions, type Located } from './locate.ts';
 import { walkFolder } from './walk-folder.ts';
 
@@ -124,21 +124,9 @@ function missAt(
   return { miss: { ...miss, failure: { code: 'config', message, hint: 'Remove --recursive.' } } };
 }
 
-/** `sys/mounts` returns a TTL in seconds, but takes it as text. */
-const ttlSchema = z.number().transform((seconds) => `${seconds}s`);
-const enableSchema = z.object({
-  type: z.string(),
-  description: z.string().optional(),
-  options: z.record(z.string(), z.string()).nullish(),
-  local: z.boolean().optional(),
-  seal_wrap: z.boolean().optional(),
-  external_entropy_access: z.boolean().optional(),
-  config: z.looseObject({ default_lease_ttl: ttlSchema, max_lease_ttl: ttlSchema }).partial().optional(),
-});
-
 async function readSettings(backup: OpenedBackup, { location, entry }: Located): Promise<EngineSettings> {
   return {
-    enable: enableSchema.parse(entry),
+    enable: enableRequest(entry),
     config: location.engine === 2 ? changedSettings(await backup.config(location)) : {},
   };
 }

@@ -69,7 +69,8 @@ export function sandboxBackup(
     readVersion: (secret, version, state) =>
       readVersion(sandbox, secret, version, state).catch(asUnreadable(secret)),
     storage: (namespace, table, path) => readStorage(sandbox, namespace, table, path),
-    readApi: async (path) => plainSchema.safeParse(await requestSandbox(sandbox, 'GET', path)).data?.data,
+    readApi: async (path) =>
+      plainSchema.safeParse(await requestSandbox(sandbox, 'GET', path, { exact: true })).data?.data,
   };
 }
 

@@ -5,7 +5,7 @@ import { UnreadableEntry, wasDeleted, type OpenedBackup, type Values } from '../
 import { folderRefusal } from '../../recovery/changes/failures.ts';
 import { kindsOf } from '../../recovery/kinds/kinds.ts';
 import { asFolder } from '../../recovery/kv-path.ts';
-import { listItems } from './items.ts';
+import { isNamed, listItems } from './items.ts';
 import { findMount, type InMount } from './locate.ts';
 
 /** A version of a secret in KV version 2, or else the only values that a backup has. */
@@ -101,7 +101,7 @@ async function sightItem(backup: OpenedBackup, { mount, rest }: InMount, path: s
   const readPath = place + rest;
   const kinds = kindsOf(mount.type);
   const items = await listItems(backup, mount);
-  const item = items.find(({ kind, name }) => kind.folder + name === rest);
+  const item = items.find((each) => isNamed(each, rest));
   if (item !== undefined) {
     const onlyWithMount = item.kind.onlyWithMount === undefined ? undefined : place;
     return { versions: [{ values: item.fields }], readPath, onlyWithMount };

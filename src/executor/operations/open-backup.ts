@@ -92,6 +92,7 @@ export class BackupOpener {
   /** As {@link WithBackup}. */
   async open<T>(backup: BackupToOpen, scope: Scope, read: Read<T>): Promise<T> {
     const opening = await this.#begin(backup);
+    if (scope.needsApi === true) return this.#inSandbox(opening, read, undefined);
     return this.#readerOrSandbox(
       [opening],
       async () => {

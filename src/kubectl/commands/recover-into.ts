@@ -1,7 +1,10 @@
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
+import type { RecoveredItems } from '../../api/recovered-items.ts';
 import type { RecoveredSecret, RecoveredVersion } from '../../api/recovered.ts';
 import type { Failure } from '../../base/failure.ts';
 import { doubtAboutSecret, flagsFor } from '../../recovery/doubts.ts';
+import type { ItemsOutcome, ItemsReport } from '../../recovery/items/outcome.ts';
+import { recoverItems } from '../../recovery/items/recover-items.ts';
 import { apiPath, secretPath } from '../../recovery/kv-path.ts';
 import { liveLocation } from '../../recovery/live/mounts.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
@@ -9,6 +12,7 @@ import type { LiveServer } from '../../recovery/live/server.ts';
 import {
   isInPlace,
   recoverFolder,
+  requireFolderFlags,
   type FolderOutcome,
   type FolderRecovery,
   type FolderReport,
@@ -43,7 +47,7 @@ export interface Terminal extends Progress {
 
 /** The end of a recovery. */
 export interface Outcome {
-  readonly report: Recovered | FolderReport;
+  readonly report: Recovered | FolderReport | ItemsReport;
   readonly failure?: Failure | undefined;
 }
 
@@ -78,6 +82,7 @@ export async function recoverInto(
     searchIn: (backup) => search(source, path, { ...options, backup, before: undefined }),
   };
   if ('folder' in found) return intoFolder(run, found.folder);
+  if ('items' in found) return intoItems(run, found.items);
   if ('secret' in found) return { report: await intoSecret(run, found.secret) };
   throw await failureFor(run, found.miss, path, options);
 }
@@ -91,7 +96,18 @@ async function intoFolder(run: Run, folder: RecoveredFolder): Promise<FolderOutc
   return outcome;
 }
 
+async function intoItems(run: Run, found: RecoveredItems): Promise<ItemsOutcome> {
+  const outcome = await recoverItems(run, found, run.options, run.terminal);
+  const { engineAction, written } = outcome.report;
+  const isEngine =
+    found.enable !== undefined && found.path === found.namespace + found.mount && isInPlace(outcome.report);
+  if (outcome.failure === undefined && isEngine && written > 0 && engineAction !== undefined)
+    run.source.onEngineRecovered?.(engineAction === 'enable');
+  return outcome;
+}
+
 async function intoSecret(run: Run, secret: RecoveredSecret): Promise<Recovered> {
+  requireFolderFlags(run.options, false);
   const { live, permissions, options, terminal, commandFor } = run;
   const { path } = secret;
   await permissions.requireRead(apiPath(await liveLocation(live, secret), 'data'), path);

@@ -6,6 +6,7 @@ import type { HelpText } from '../../base/help.ts';
 import { describeEarlierTarget } from '../../health/earlier-targets.ts';
 import type { BackupStatus } from '../../health/history.ts';
 import type { CommandFor } from '../../recovery/doubts.ts';
+import { mayBeItem } from '../../recovery/kinds/kinds.ts';
 import { namespaceIn } from '../../recovery/kv-path.ts';
 import { requireFolderFlags } from '../../recovery/recover-folder.ts';
 import { execInSandboxPod } from '../jobs/exec-executor.ts';
@@ -32,6 +33,7 @@ const HELP: HelpText = {
       comment: 'Recover a secret as it was before it was overwritten',
       command: 'kubectl openbao recover secret/app/db --before 2026-12-18T09:30:00Z',
     },
+    { comment: 'Recover a policy', command: 'kubectl openbao recover sys/policies/acl/app' },
     {
       comment: 'Put a folder of the latest backup beside the live one',
       command: 'kubectl openbao recover secret/app/ --recursive --to secret/app-before/',
@@ -41,12 +43,12 @@ const HELP: HelpText = {
 
 /** `kubectl openbao recover`. The user's token goes to the live server only. */
 export function recoverCommand({ connect, output, process, log, signal }: Context): Command {
-  return newCommand('recover', 'recover a secret, a folder or a KV engine from a backup', HELP)
-    .argument('<PATH>', 'path of the secret or folder, as for bao kv get')
+  return newCommand('recover', 'recover secrets, policies, keys, a CA or roles from a backup', HELP)
+    .argument('<PATH>', 'path of a secret or folder, as for bao kv get, or of a policy, key or role')
     .addArgument(clusterArgument())
-    .option('--recursive', 'recover every secret below PATH, and enable its engine if that is gone')
+    .option('--recursive', 'recover everything below PATH, and enable its engine if that is gone')
     .option('--to <path>', 'write to this path instead of PATH, also in another engine or namespace')
-    .option('--overwrite', 'with --recursive or --to: also replace secrets that have other values')
+    .option('--overwrite', 'also replace secrets, policies and roles that differ; never a key')
     .option(
       '--before <time>',
       'use a backup from before a time, such as 2026-12-18T09:30:00Z; default: the latest that has PATH',
@@ -59,9 +61,12 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
     .option('--secret-version <number>', 'version to recover, also from an older backup; default: the latest')
     .option('--file <path>', 'write its values to a new JSON file instead of OpenBao')
     .option('--yes', 'do not ask for confirmation')
-    .option('--other-cluster', 'with --yes: overwrite secrets although the backup is of another cluster')
+    .option(
+      '--other-cluster',
+      'allow a backup of another cluster: for private keys, and to overwrite with --yes',
+    )
     .action(async (path: string, name: string | undefined, options: RecoverOptions, command: Command) => {
-      requireFolderFlags(options);
+      requireFolderFlags(options, mayBeItem(path));
       const unsealKeys = unsealKeySource(options.unsealKeysFile, process, { log, signal });
       const access = await connect('change');
       const cluster = await findAppliedCluster(access, name, { log, signal });

@@ -30,6 +30,8 @@ export interface Target extends Place {
 export interface Item<Content> {
   /** Relative to the folder of its kind. In a {@link Target}, this is the name that it gets there. */
   readonly name: string;
+  /** Differs from `name` only with `--to`. */
+  readonly nameInBackup?: string;
   readonly content: Content;
 }
 
@@ -64,6 +66,10 @@ export interface Kind<Content = unknown> {
   readonly types: readonly string[];
   /** The API path of an item is that of its mount, this folder, and its name. */
   readonly folder: string;
+  /** The names that `--to` may give. The default is any without a slash. */
+  readonly names?: RegExp;
+  /** Whether a server turns a name into lower case. */
+  readonly isLowerCase?: boolean;
   /** Checks the content that an executor has sent to the plugin. */
   readonly schema: z.ZodType<Content>;
   /** Such items go only into a live server, and into another cluster only with `--other-cluster`. */

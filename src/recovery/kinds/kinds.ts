@@ -8,3 +8,10 @@ export const KINDS: readonly Kind[] = [aclPolicy, passwordPolicy];
 export function kindsOf(type: string): Kind[] {
   return KINDS.filter(({ types }) => types.includes(type));
 }
+
+/** Whether a path may be that of one item. Only a backup shows whether it is: a KV engine can have the same path. */
+export function mayBeItem(path: string): boolean {
+  return [...KINDS.map(({ folder }) => folder), 'sys/policy/'].some((folder) =>
+    `/${path}`.includes(`/${folder}`),
+  );
+}

@@ -1,6 +1,7 @@
 import { structuredPatch } from 'diff';
 import * as z from 'zod';
 import { UnreadableEntry } from '../../archive/opened-backup.ts';
+import { Failure } from '../../base/failure.ts';
 import type { Kind } from './kind.ts';
 import { requestLive } from './requests.ts';
 
@@ -16,6 +17,7 @@ function policyKind(type: 'acl' | 'password', noun: Kind['noun']): Kind<Policy> 
     noun,
     types: ['system'],
     folder,
+    isLowerCase: type === 'acl',
     schema: policySchema,
     list: async ({ backup, namespace }) =>
       new Map(Array.from(await backup.policies(namespace, type), ([name, policy]) => [name, { policy }])),
@@ -26,21 +28,32 @@ function policyKind(type: 'acl' | 'password', noun: Kind['noun']): Kind<Policy> 
     },
     rights: ({ name }) => [['update', folder + name]],
     compare: async (target, { name, content }) => {
-      const found = liveSchema.optional().parse(await requestLive(target, 'GET', folder + name));
+      const found = liveSchema
+        .optional()
+        .parse(await requestLive(target, 'GET', folder + name).catch(ifMissing));
       if (found === undefined) return { state: 'missing' };
       if (found.policy === content.policy) return { state: 'same' };
       return { state: 'changed', found, details: describeDifference(found.policy, content.policy) };
     },
-    write: async (target, { name, content }) => {
-      await requestLive(target, 'POST', folder + name, content);
+    write: async (target, { name, content }, { found }) => {
+      const { version, cas_required } = liveSchema.optional().parse(found) ?? {};
+      // With -1, OpenBao writes only a policy that does not exist. Vault ignores both fields.
+      const guard = type === 'acl' && { cas: found === undefined ? -1 : version, cas_required };
+      await requestLive(target, 'POST', folder + name, { ...content, ...guard });
     },
   };
+}
+
+/** For `catch`: a server responds with an error for a password policy that it does not have. */
+function ifMissing(error: unknown): undefined {
+  if (error instanceof Failure && error.httpStatus === 404) return undefined;
+  throw error;
 }
 
 /** The lines that a write removes (-) and adds (+), with their neighbours. */
 function describeDifference(live: string, backup: string): string[] {
   const { hunks } = structuredPatch('', '', live, backup, '', '', { context: 2 });
-  return hunks.flatMap(({ oldStart, lines }) => [`@@ line ${oldStart}`, ...lines]);
+  return hunks.flatMap(({ oldStart, lines }) => [`from line ${oldStart} (- now, + in the backup)`, ...lines]);
 }
 
 /** Policies that grant access. */

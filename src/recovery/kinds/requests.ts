@@ -16,6 +16,6 @@ export async function requestLive(
   path: string,
   body?: object,
 ): Promise<Values | undefined> {
-  const response = await node.request(method, namespace + mount + path, { token, signal, body });
+  const response = await node.request(method, namespace + mount + path, { token, signal, body, exact: true });
   return responseSchema.safeParse(response).data?.data;
 }

@@ -1,4 +1,5 @@
-import type { FolderSecret, OlderBackup, RecoveredFolder } from '../../api/recovered-folder.ts';
+import type { FolderSecret, RecoveredFolder } from '../../api/recovered-folder.ts';
+import type { OlderBackup } from '../../api/recovered.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Destination } from '../destination.ts';

@@ -1,5 +1,5 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
-import { asFailure, type Failure, type FailureCode } from '../../base/failure.ts';
+import { asFailure, type Failure } from '../../base/failure.ts';
 import { applyEngine } from './engine.ts';
 import {
   LIVE_CONCURRENCY,
@@ -12,6 +12,7 @@ import {
 } from './folder-plan.ts';
 import { requireUnchanged, writeMetadata, writeValues } from './kv.ts';
 import { closeMetadataGap } from './metadata.ts';
+import { isOfOneWrite, progressOf } from './writes.ts';
 
 /** What became of the writes of a plan, by relative names. */
 export interface FolderWrites {
@@ -23,12 +24,6 @@ export interface FolderWrites {
   stopped?: Failure;
 }
 
-/** A refused request, and a secret that has changed since the plan. After any other failure the next write would fail too. */
-const OF_ONE_SECRET: ReadonlySet<FailureCode> = new Set(['server-failed', 'server-forbidden', 'config']);
-
-/** Progress is reported for each tenth, but for no fewer writes than this. */
-const MIN_PROGRESS_STEP = 50;
-
 /** Carries out a plan as far as it can. Each write is made only if the secret is still as the plan found it. Never rejects. */
 export async function writeFolder(
   session: FolderSession,
@@ -38,15 +33,15 @@ export async function writeFolder(
   const { live, permissions, access, folder, destination } = session;
   const writes: FolderWrites = { written: [], withoutMetadata: [], failed: new Map() };
   const wanted = plan.secrets.filter(({ willWrite }) => willWrite);
-  const step = Math.max(MIN_PROGRESS_STEP, Math.ceil(wanted.length / 10));
+  const progress = progressOf(wanted.length, log);
   const write = async (planned: PlannedSecret): Promise<void> => {
     const { name } = planned.secret;
     try {
       if (!(await writeSecret(session, planned))) writes.withoutMetadata.push(name);
-      if (writes.written.push(name) % step === 0) log(`${writes.written.length} of ${wanted.length} written`);
+      progress(writes.written.push(name));
     } catch (error) {
       const failure = asFailure(withoutHiddenName(access, name, error));
-      if (!OF_ONE_SECRET.has(failure.code)) throw failure;
+      if (!isOfOneWrite(failure)) throw failure;
       writes.failed.set(name, failure);
     }
   };

@@ -10,6 +10,8 @@ export interface ServerIdentity {
   readonly description: string;
   /** Whether the backup is known to be of another cluster. That is allowed: it may have been rebuilt. */
   readonly isOther: boolean;
+  /** Whether it is known to be of this cluster. */
+  readonly isSame: boolean;
 }
 
 /** The flags that replace the confirmation prompt. */
@@ -30,7 +32,11 @@ export async function identifyServer(
   const liveId = healthSchema.safeParse(health).data?.cluster_id;
   const isOther = backupId !== undefined && liveId !== undefined && liveId !== backupId;
   const remark = isOther ? ', which is NOT the cluster that this backup was made of' : '';
-  return { description: `OpenBao: ${node.address}${remark}`, isOther };
+  return {
+    description: `OpenBao: ${node.address}${remark}`,
+    isOther,
+    isSame: liveId !== undefined && liveId === backupId,
+  };
 }
 
 /** Names the server, and what `--to` means there. */

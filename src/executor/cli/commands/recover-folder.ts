@@ -1,17 +1,11 @@
 import process from 'node:process';
 import type { RecoveredFolder } from '../../../api/recovered-folder.ts';
-import { joinWords, type Words } from '../../../base/words.ts';
 import { describeFolder } from '../../../recovery/describe-folder.ts';
 import { FULL_ACCESS } from '../../../recovery/live/folder-access.ts';
-import {
-  isInPlace,
-  recoverFolder,
-  saveFolder,
-  type FolderOutcome,
-} from '../../../recovery/recover-folder.ts';
+import { isInPlace, recoverFolder, saveFolder } from '../../../recovery/recover-folder.ts';
 import { stepAfterRecovery } from '../after-recovery.ts';
 import type { CommandResult } from '../command.ts';
-import type { RecoverRun } from './recover-run.ts';
+import { resultOfWrites, type RecoverRun } from './recover-run.ts';
 
 /** `recover --recursive`: writes a folder to the live server, or else to `--file`. */
 export async function runRecoverFolder(
@@ -21,22 +15,19 @@ export async function runRecoverFolder(
   const { options, log, signal } = input;
   if (withLive === undefined) {
     log(`\n${describeFolder(folder, FULL_ACCESS.maySee)}`);
-    return resultOf(saveFolder(folder, String(options.file), { ...FULL_ACCESS, commandFor }, log));
+    return resultOfWrites(
+      'folder',
+      saveFolder(folder, String(options.file), { ...FULL_ACCESS, commandFor }, log),
+    );
   }
   return withLive(async (session) => {
     const recovery = { ...session, hasKeys: true, searchIn, commandFor };
     const outcome = await recoverFolder(recovery, folder, options, { process, log, signal });
     const isBack = outcome.failure === undefined && isInPlace(outcome.report);
-    return resultOf(outcome, isBack ? await stepAfterRecovery(input, folder, outcome.report) : undefined);
+    return resultOfWrites(
+      'folder',
+      outcome,
+      isBack ? await stepAfterRecovery(input, folder, outcome.report) : undefined,
+    );
   });
-}
-
-function resultOf({ report, failure }: FolderOutcome, next?: Words): CommandResult {
-  const done = `${report.to ?? report.path}: ${report.written} written, from ${report.backup}, made ${report.made}`;
-  const notes = next === undefined ? [] : [next];
-  return {
-    data: { recovered: { key: report.backup }, folder: report, ...(next !== undefined && { notes }) },
-    text: joinWords([done, ...notes], '\n'),
-    ...(failure && { failure }),
-  };
 }

@@ -1,8 +1,10 @@
 import type { Found } from '../../../api/recovered-folder.ts';
 import { Failure, type FailureCode } from '../../../base/failure.ts';
 import { flagsFor, withholdDoubtful, type CommandFor } from '../../../recovery/doubts.ts';
+import { mayBeItem } from '../../../recovery/kinds/kinds.ts';
 import { namespaceIn, secretPath } from '../../../recovery/kv-path.ts';
 import { requireFolderFlags, type FolderFlags } from '../../../recovery/recover-folder.ts';
+import { withAsOf } from '../as-of.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { repeatWith } from '../choice.ts';
@@ -19,15 +21,18 @@ import { runRecoverFolder } from './recover-folder.ts';
 import { searchOf, type Search } from './recover-search.ts';
 import { runRecoverSecret } from './recover-secret.ts';
 
-/** `recover`: gets a secret or a folder out of a backup. */
+/** `recover`: gets secrets or other items out of a backup. */
 export const recoverCommand: Command = {
   name: 'recover',
-  summary: 'get a secret, a folder or a KV engine out of a backup',
+  summary: 'get secrets, policies, keys, a CA or roles out of a backup',
   details:
     'Opens the latest backup that has the path, with --seal-file or unseal keys. For one secret, it shows the versions ' +
-    'without their values. With --to or --recursive, it shows what the server at --address has, asks, and writes there. ' +
+    'without their values. For other paths, and with --to or --recursive, it shows what the server at --address has, asks, and writes there. ' +
     'With --file, it needs no server. Paths are relative to BAO_NAMESPACE.',
-  argument: { name: 'path', description: 'path of the secret or folder, as bao kv get takes it' },
+  argument: {
+    name: 'path',
+    description: 'path of a secret or folder, as bao kv get takes it, or of a policy, key or role',
+  },
   settings: [
     ...STORE_SETTINGS,
     ...LOCATION_SETTINGS,
@@ -38,7 +43,7 @@ export const recoverCommand: Command = {
   options: [
     {
       flags: '--recursive',
-      description: 'recover every secret below the path, and enable its engine if that is gone',
+      description: 'recover everything below the path, and enable its engine if that is gone',
     },
     {
       flags: '--to <path>',
@@ -46,12 +51,12 @@ export const recoverCommand: Command = {
     },
     {
       flags: '--overwrite',
-      description: 'with --recursive or --to: also replace secrets that have other values',
+      description: 'also replace what differs, but never a key',
     },
-    { flags: '--yes', description: 'with --recursive or --to: do not ask' },
+    { flags: '--yes', description: 'do not ask before writing to the server' },
     {
       flags: '--other-cluster',
-      description: 'with --yes: overwrite secrets although the backup is of another cluster',
+      description: 'allow a backup of another cluster: for private keys, and to overwrite with --yes',
     },
     {
       flags: '--before <time>',
@@ -104,19 +109,21 @@ export const recoverCommand: Command = {
         'backup-executor recover secret/ --recursive --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --token-file admin.token',
     },
   ],
-  asks: writesToServer,
+  asks: (options, path) => writesToServer(options) || mayBeItem(path),
   run: async (input) => {
-    const flags = input.options as FolderFlags;
-    requireFolderFlags(flags);
-    if (flags.yes === true && flags.recursive !== true && flags.to === undefined) {
-      throw new Failure('config', '--yes: works only with --recursive or --to', {
-        hint: 'To write one secret to the server, add --to with its path.',
-      });
-    }
+    requireFlags(input.options, mayBeItem(input.argument));
     const opener = backupOpener(input);
     return withNotesOf(opener, await runRecover(input, searchOf(input, opener), repeated(input)));
   },
 };
+
+function requireFlags(flags: FolderFlags, mayBeItem: boolean): void {
+  requireFolderFlags(flags, mayBeItem);
+  if (flags.yes !== true || flags.recursive === true || flags.to !== undefined || mayBeItem) return;
+  throw new Failure('config', '--yes: works only with --recursive or --to', {
+    hint: 'To write one secret to the server, add --to with its path.',
+  });
+}
 
 function writesToServer({ recursive, to, file }: CommandInput['options']): boolean {
   return (recursive === true || to !== undefined) && file === undefined;
@@ -127,7 +134,9 @@ function repeated(input: CommandInput): CommandFor {
   return (choice) => {
     const argument = choice.path?.slice(namespaceIn(input.env).length) ?? input.argument;
     const options = { ...input.options, secretVersion: choice.version?.toString() };
-    return repeatWith(choice.backup, recoverCommand, { ...input, argument, options }) ?? flagsFor(choice);
+    return (
+      repeatWith(choice.backup, withAsOf(recoverCommand), { ...input, argument, options }) ?? flagsFor(choice)
+    );
   };
 }
 
@@ -152,7 +161,11 @@ export async function runRecover(
   const found = await search(path);
   const run = { input, withLive, commandFor, searchIn: (backup: string) => search(path, backup) };
   if ('folder' in found) return runRecoverFolder(run, found.folder);
-  if ('secret' in found) return runRecoverSecret(run, found.secret);
+  if ('items' in found) return (await import('./recover-items.ts')).runRecoverItems(run, found.items);
+  if ('secret' in found) {
+    requireFlags(options, false);
+    return runRecoverSecret(run, found.secret);
+  }
   const { code, message, hint } = found.miss.failure;
   throw new Failure(code as FailureCode, message, { hint });
 }

@@ -1,13 +1,15 @@
 /** What other backups have of a folder, beyond the one that is recovered. */
-import type { FolderSecret, OlderBackup, RecoveredFolder } from '../../../api/recovered-folder.ts';
+import type { FolderSecret, RecoveredFolder } from '../../../api/recovered-folder.ts';
+import type { OlderBackup } from '../../../api/recovered.ts';
 import { isSameTime, isSameValues } from '../../../recovery/kv-settings.ts';
 import type { Absence, Deletions } from '../../inspect/locate.ts';
 import type { FolderInBackup } from '../../inspect/read-folder.ts';
+import type { ItemsInBackup } from '../../inspect/read-items.ts';
 import { chooseToCheck, findBeforeLoss, listsEngine } from './manifests.ts';
 import { unlessInterrupted, type Backup, type BackupSearch, type Hit } from './search.ts';
 
 type Folder = FolderInBackup['folder'];
-type Search = BackupSearch<FolderInBackup>;
+type Search = BackupSearch<FolderInBackup | ItemsInBackup>;
 
 /** See {@link findMore}. */
 export type More = Pick<
@@ -26,6 +28,10 @@ export async function findMore(search: Search, hit: Hit<FolderInBackup>): Promis
   for (const backup of chooseToCheck(search.backups, rest, folder.mountId)) {
     const { found } = (await search.read(backup, 'looking for more in').catch(unlessInterrupted)) ?? {};
     if (found === undefined || 'closed' in found) continue;
+    if ('place' in found) {
+      unread.delete(backup);
+      continue;
+    }
     if (!hasOtherPath(backup, found, folder.mountId)) unread.delete(backup);
     deletions.set(backup, found.deletions);
     if ('folder' in found) others.add(backup, found.folder);
@@ -48,7 +54,7 @@ export function hasOtherPath(
   found: FolderInBackup | Extract<Absence, { miss: unknown }>,
   mountId: string | undefined,
 ): boolean {
-  const atPath = 'folder' in found ? found.folder.mountId : found.miss.location?.mountId;
+  const atPath = 'folder' in found ? found.folder.mountId : (found.mountId ?? found.miss.location?.mountId);
   return atPath !== mountId && listsEngine(manifest, mountId);
 }
 

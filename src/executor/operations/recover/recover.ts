@@ -1,16 +1,53 @@
 import type { FolderSecret, Found } from '../../../api/recovered-folder.ts';
 import type { Origin, RecoveredSecret, SearchResult, SecretLocation } from '../../../api/recovered.ts';
+import type { RecoveredItems } from '../../../api/recovered-items.ts';
+import { isKv } from '../../../api/kv-engine.ts';
+import type { OpenedBackup } from '../../../archive/opened-backup.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
 import { findSecret, type SecretInBackup } from '../../inspect/find-secret.ts';
-import { readFolder, type FolderInBackup } from '../../inspect/read-folder.ts';
+import { findMount, type Absence } from '../../inspect/locate.ts';
+import { readFolder } from '../../inspect/read-folder.ts';
+import { readItems, type ItemsInBackup } from '../../inspect/read-items.ts';
 import type { Rollback } from './discarded.ts';
 import { findEarlier, findVersion, versionIn } from './earlier.ts';
+import { findMoreItems, withSandboxItems } from './items.ts';
 import { enginesIn } from './manifests.ts';
 import { closedIn, missOf, withoutValues } from './miss.ts';
 import { findMore, hasOtherPath } from './older.ts';
 import { BackupSearch, unlessInterrupted, type Hit, type SearchInput } from './search.ts';
 
 type SecretHit = Hit<SecretInBackup>;
+
+/** Each backup shows for itself whether the path is in a KV engine, or that of other items. */
+function startSearch<T extends object>(
+  input: SearchInput,
+  scope: { readonly kind: 'secret' | 'folder'; readonly path: string },
+  lookInKv: (backup: OpenedBackup, path: string) => Promise<T | Absence>,
+): Promise<BackupSearch<T | ItemsInBackup>> {
+  const { kind, path } = scope;
+  return BackupSearch.start<T | ItemsInBackup>(input, scope, async (backup) => {
+    const within = await findMount(backup, path);
+    if (!('mount' in within)) return within;
+    return isKv(within.mount.entry)
+      ? lookInKv(backup, path)
+      : readItems(backup, within, { path, isFolder: kind === 'folder' });
+  });
+}
+
+async function itemsOf(search: BackupSearch<object>, hit: Hit<ItemsInBackup>): Promise<RecoveredItems> {
+  const { place, within } = hit.found;
+  const origin = await newerBackups(search, hit, { ...place, name: within.rest });
+  const contents = await withSandboxItems(search, hit);
+  const more = await findMoreItems(search, hit, contents);
+  return {
+    ...place,
+    ...origin,
+    ...sourceOf(search, hit),
+    isNamed: search.input.isNamed === true,
+    ...contents,
+    ...more,
+  };
+}
 
 /**
  * Finds the newest backup that has a version of a secret.
@@ -22,14 +59,24 @@ export async function searchSecret(
   input: SearchInput,
   path: string,
   version?: number,
-): Promise<SearchResult> {
-  const search = await BackupSearch.start<SecretInBackup>(input, { kind: 'secret', path }, (backup) =>
-    findSecret(backup, path),
-  );
+): Promise<SearchResult | { readonly items: RecoveredItems }> {
+  const search = await startSearch(input, { kind: 'secret', path }, findSecret);
   const first = await search.first();
   if (first === undefined) return { miss: await missOf(search, path) };
   if ('closed' in first.found) return { miss: closedIn(first.backup, first.found.closed) };
-  const newest = { ...first, found: first.found };
+  if (!('place' in first.found)) return secretOf(search, { ...first, found: first.found }, version);
+  if (version === undefined) return { items: await itemsOf(search, { ...first, found: first.found }) };
+  const message = '--secret-version: works only for a KV secret';
+  const hint = 'Remove it. For an earlier state, use --before or --backup.';
+  return { miss: { readPath: path, failure: { code: 'config', message, hint } } };
+}
+
+async function secretOf(
+  search: BackupSearch<SecretInBackup | ItemsInBackup>,
+  newest: SecretHit,
+  version: number | undefined,
+): Promise<SearchResult> {
+  const { input } = search;
   const { secret, latest } = newest.found;
   const wanted = version ?? latest;
   const isThere = secret.engine === 1 || versionIn(newest, wanted) !== undefined;
@@ -80,12 +127,11 @@ function isUndisputed(newest: SecretHit, hit: SecretHit, named: number | undefin
  * @throws {Failure} as {@link missOf}
  */
 export async function searchFolder(input: SearchInput, path: string): Promise<Found> {
-  const search = await BackupSearch.start<FolderInBackup>(input, { kind: 'folder', path }, (backup) =>
-    readFolder(backup, path),
-  );
+  const search = await startSearch(input, { kind: 'folder', path }, readFolder);
   const first = await search.first();
   if (first === undefined) return { miss: await missOf(search, path) };
   if ('closed' in first.found) return { miss: closedIn(first.backup, first.found.closed) };
+  if ('place' in first.found) return { items: await itemsOf(search, { ...first, found: first.found }) };
   const hit = { ...first, found: first.found };
   const { folder } = hit.found;
   const { manifest, rollback } = hit.backup;
@@ -133,7 +179,7 @@ function sourceOf(
 async function newerBackups(
   search: BackupSearch<object>,
   { backup }: Hit<object>,
-  { path, namespace, name, mountId }: SecretLocation & { readonly path: string },
+  { path, namespace, name, mountId }: Omit<SecretLocation, 'engine'> & { readonly path: string },
 ): Promise<Pick<Origin, 'damaged' | 'moved' | 'movedTo' | 'passedOver'>> {
   const newer = search.newerThan(backup);
   const damaged = [...search.damaged(backup).keys()];

@@ -448,5 +448,5 @@ test.each([
   [{ overwrite: true }, '--overwrite'],
   [{ recursive: true, overwrite: true, file: 'a' }, '--overwrite'],
 ])('the flags %j are refused', (flags, name) => {
-  expect(() => requireFolderFlags(flags)).toThrow(`${name}: works only`);
+  expect(() => requireFolderFlags(flags, false)).toThrow(`${name}: works only`);
 });

@@ -51,7 +51,7 @@ export class BackupSearch<T extends object> {
   readonly misses = new Map<Backup, Missing>();
   /** The backups that are damaged, or in which the entry at the path is. */
   readonly failures = new Map<Backup, Failure>();
-  readonly #scope: Scope;
+  readonly scope: Scope;
   readonly #look: (backup: OpenedBackup) => Promise<T | Absence>;
   /** Why the list of backups has ended early. It matters only if no listed backup has the path. */
   #listFailure: Failure | undefined;
@@ -65,7 +65,7 @@ export class BackupSearch<T extends object> {
     this.input = input;
     this.backups = backups;
     this.order = backups.toSorted((a, b) => Number(!!a.rollback) - Number(!!b.rollback));
-    this.#scope = scope;
+    this.scope = scope;
     this.#look = look;
   }
 
@@ -137,14 +137,23 @@ export class BackupSearch<T extends object> {
    * @param purpose begins the line of progress
    * @returns undefined if the backup or that entry is damaged
    */
-  async read(backup: Backup, purpose = 'looking into'): Promise<Hit<T | Absence> | undefined> {
+  read(backup: Backup, purpose = 'looking into'): Promise<Hit<T | Absence> | undefined> {
+    return this.readWith(this.#look, backup, purpose);
+  }
+
+  /** As {@link read}, with another question. */
+  async readWith<U>(
+    look: (backup: OpenedBackup) => Promise<U>,
+    backup: Backup,
+    purpose: string,
+  ): Promise<Hit<U> | undefined> {
     const { key } = backup.manifest;
     for (const each of backup.skipped) this.#warn(each.key, each.failure);
     const [number, total] = [this.backups.indexOf(backup) + 1, this.backups.length];
     this.input.log(`${purpose} ${nameOf(key)}${total === 1 ? '' : ` (backup ${number} of ${total})`}`);
     try {
-      return await this.input.withBackup(backup.manifest, this.#scope, async (opened) => ({
-        found: await this.#look(opened),
+      return await this.input.withBackup(backup.manifest, this.scope, async (opened) => ({
+        found: await look(opened),
         backup,
         clusterId: opened.clusterId,
       }));

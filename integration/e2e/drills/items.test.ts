@@ -1,0 +1,47 @@
+import { expect, test } from '@jest/globals';
+import { shared } from '../../servers/shared.ts';
+import { TestNamespace } from '../harness/namespace.ts';
+import { StoreInCluster } from '../harness/stores/store.ts';
+import { Terminal } from '../harness/terminal.ts';
+import { administeredCluster } from './administered.ts';
+import { drill } from './drill.ts';
+
+const TIMEOUT = 400_000;
+
+const space = shared(() => TestNamespace.create('drill-items'));
+const s3 = shared(() => StoreInCluster.open('s3'));
+const terminal = shared(() => Terminal.open(space().name));
+const bao = shared(() => administeredCluster(space(), s3()));
+
+/** The `data` of a response. */
+async function call<T = Record<string, string>>(method: string, path: string, body?: object): Promise<T> {
+  return ((await bao().request(method, path, body)) as { data: T } | undefined)?.data as T;
+}
+
+/** Runs a command of the plugin that must succeed, and returns what it has printed. */
+async function plugin(line: string): Promise<string> {
+  const { code, output } = await terminal().type(`kubectl openbao ${line}`);
+  expect({ code, output }).toMatchObject({ code: 0 });
+  return output;
+}
+
+test(
+  'DRILL-19: a policy that was deleted before the latest backup is found, and comes back',
+  async () => {
+    const policy = '# planted\npath "secret/*" { capabilities = ["read"] }';
+    await call('POST', 'sys/policies/acl/app', { policy });
+    await plugin('backup --wait');
+    expect(await plugin('browse')).toMatch(/^sys\/policies\/acl\/app +policy/m);
+    await call('DELETE', 'sys/policies/acl/app');
+    await plugin('backup --wait');
+    expect(await plugin('changes sys/policies/acl/app')).toMatch(
+      /openbao recover sys\/policies\/acl\/app .*--backup=[^]*: removed/,
+    );
+
+    await drill(terminal(), 'A policy is deleted', {
+      verify: async () => expect(await call('GET', 'sys/policies/acl/app')).toMatchObject({ policy }),
+    });
+    expect(await space().kubectl('get', 'events,jobs,pods', '--output=json')).not.toMatch(/planted|acl\/app/);
+  },
+  TIMEOUT,
+);

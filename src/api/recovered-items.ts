@@ -1,0 +1,39 @@
+/** What a search in backups has found of policies, transit keys and other items that are no KV secrets. It can have private keys. */
+import * as z from 'zod';
+import { olderBackupSchema, originSchema, valuesSchema } from './recovered.ts';
+
+const nameSchema = z.object({
+  /** The singular of its kind's noun. */
+  kind: z.string(),
+  /** Its API path, relative to the mount. */
+  path: z.string(),
+});
+
+/** See {@link RecoveredItems}. */
+export const itemsSchema = z.object({
+  /** What was asked for, from the root namespace. A folder has a trailing slash. */
+  path: z.string(),
+  namespace: z.string(),
+  /** The API path of the mount in its namespace, such as `transit/`, `auth/approle/` or `sys/`. */
+  mount: z.string(),
+  /** As `Kind.types` has it. */
+  type: z.string(),
+  mountId: z.string().optional(),
+  /** The body of the request that enables a secrets engine. Absent for other mounts. */
+  enable: valuesSchema.optional(),
+  ...originSchema.shape,
+  /** Whether the user has named the backup. */
+  isNamed: z.boolean(),
+  items: z.array(nameSchema.extend({ content: z.unknown() })).readonly(),
+  /** Items that the backup has, and that cannot come back. */
+  unreadable: z.array(nameSchema.extend({ reason: z.string() })).readonly(),
+  /** Older backups with further items of the folder, by their paths in the mount. */
+  older: z.array(olderBackupSchema).readonly(),
+  /** Keys of the older backups that were not read for more. */
+  unread: z.array(z.string()).readonly(),
+});
+
+/** One item or a folder of them in a backup, with their contents. */
+export type RecoveredItems = Readonly<z.output<typeof itemsSchema>>;
+/** The kind and the path of one of them. */
+export type ItemName = Readonly<z.output<typeof nameSchema>>;

@@ -1,0 +1,122 @@
+/** Reads the items at a path, for `recover`. */
+import type { ItemName, RecoveredItems } from '../../api/recovered-items.ts';
+import { isBuiltIn } from '../../archive/lasting-entries.ts';
+import { UnreadableEntry, type OpenedBackup } from '../../archive/opened-backup.ts';
+import { shellWord } from '../../base/shell.ts';
+import type { Kind } from '../../recovery/kinds/kind.ts';
+import { kindsOf } from '../../recovery/kinds/kinds.ts';
+import { whyUnaddressable } from '../../recovery/odd-secrets.ts';
+import { enableRequest } from './enable-request.ts';
+import { isNamed, listItems, pathOf, sourceOf, type ListedItem } from './items.ts';
+import { cannotRecover, type Absence, type InMount } from './locate.ts';
+
+/** The contents of some items. */
+export type ItemContents = Pick<RecoveredItems, 'items' | 'unreadable'>;
+
+/** Items in one backup. */
+export interface ItemsInBackup {
+  readonly place: Pick<RecoveredItems, 'path' | 'namespace' | 'mount' | 'type' | 'mountId' | 'enable'>;
+  readonly within: InMount;
+  readonly contents: ItemContents;
+  /** Those that only a sandbox can read. */
+  readonly forSandbox: readonly ListedItem[];
+}
+
+/** The kind and path of an item, as they are sent. */
+export function nameOfItem(item: ListedItem): ItemName {
+  return { kind: item.kind.noun[0], path: pathOf(item) };
+}
+
+/** The items below a path of a mount. */
+export async function itemsBelow(backup: OpenedBackup, { mount, rest }: InMount): Promise<ListedItem[]> {
+  return (await listItems(backup, mount)).filter((item) => isBelow(pathOf(item), rest));
+}
+
+function isBelow(path: string, folder: string): boolean {
+  return folder === '' || path.startsWith(`${folder}/`);
+}
+
+/**
+ * Reads the item at a path, or all items below it.
+ * @param path from the root namespace, as `secretPath` returns it
+ */
+export async function readItems(
+  backup: OpenedBackup,
+  within: InMount,
+  { path, isFolder }: { readonly path: string; readonly isFolder: boolean },
+): Promise<ItemsInBackup | Absence> {
+  const { mount, rest } = within;
+  const kinds = kindsOf(mount.type).filter(({ folder }) => isBelow(folder, rest) || rest.startsWith(folder));
+  if (kinds.length === 0) return cannotRecover(path, within);
+  const whole = kinds.find(({ onlyWithMount }) => onlyWithMount !== undefined);
+  if (rest !== '' && whole !== undefined) return missAt(within, path, onlyWithMount(whole, within));
+  const listed = await listItems(backup, mount);
+  const named = listed.filter((item) => isNamed(item, rest));
+  const below = listed.filter((item) => isBelow(pathOf(item), rest));
+  const wanted = isFolder ? below : named;
+  if (wanted.length === 0) return missAt(within, path, wrongForm(named, below));
+  const needsSandbox = ({ kind }: ListedItem): boolean => kind.needsSandbox === true && !backup.readApi;
+  const now = wanted.filter((item) => !needsSandbox(item));
+  return {
+    place: placeOf(within, isFolder),
+    within,
+    contents: await readContents(backup, within, now),
+    forSandbox: wanted.filter(needsSandbox),
+  };
+}
+
+function placeOf(
+  { mount: { namespace, mount, type, table, entry }, rest }: InMount,
+  isFolder: boolean,
+): ItemsInBackup['place'] {
+  const path = namespace + mount + (isFolder && rest !== '' ? `${rest}/` : rest);
+  const enable = table === 'mounts' && !isBuiltIn(entry) ? enableRequest(entry) : undefined;
+  return { path, namespace, mount, type, mountId: entry.uuid, enable };
+}
+
+/** Reads items of one mount. A fault of one does not keep the others from being read. */
+export async function readContents(
+  backup: OpenedBackup,
+  { mount }: InMount,
+  wanted: readonly ListedItem[],
+): Promise<ItemContents> {
+  const source = await sourceOf(backup, mount);
+  const items: ItemContents['items'][number][] = [];
+  const unreadable: ItemContents['unreadable'][number][] = [];
+  for (const item of wanted) {
+    try {
+      const reason = whyUnaddressable(item.name);
+      if (reason !== undefined) throw new UnreadableEntry(reason);
+      items.push({ ...nameOfItem(item), content: await item.kind.read(source, item.name) });
+    } catch (error) {
+      if (!(error instanceof UnreadableEntry)) throw error;
+      unreadable.push({ ...nameOfItem(item), reason: error.message });
+    }
+  }
+  return { items, unreadable };
+}
+
+/** What is wrong with a path, and the fix. It has no name that the user has not typed. */
+type Mistake = readonly [problem: string, hint: string];
+
+function onlyWithMount({ onlyWithMount: reason = '' }: Kind, { mount }: InMount): Mistake {
+  const whole = shellWord(mount.namespace + mount.mount);
+  return [
+    `comes back only with its whole engine: ${reason}`,
+    `Recover ${whole} with --recursive. What OpenBao still has stays as it is.`,
+  ];
+}
+
+function wrongForm([named]: readonly ListedItem[], below: readonly ListedItem[]): Mistake | undefined {
+  if (named !== undefined) return [`is one ${named.kind.noun[0]}, not a folder`, 'Remove --recursive.'];
+  if (below.length === 0) return undefined;
+  return ['is a folder', 'Name one entry, as browse shows them. For all of them, add --recursive.'];
+}
+
+function missAt({ mount, rest }: InMount, path: string, mistake: Mistake | undefined): Absence {
+  const miss =
+    mistake === undefined
+      ? { readPath: mount.namespace + mount.mount + rest }
+      : { failure: { code: 'config', message: `${path}: ${mistake[0]}`, hint: mistake[1] } };
+  return { mountId: mount.entry.uuid, miss };
+}

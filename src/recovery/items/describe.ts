@@ -1,0 +1,114 @@
+/** The text of a recovery of items. It has no content but the `details` of a comparison. */
+import type { RecoveredItems } from '../../api/recovered-items.ts';
+import { shellWord } from '../../base/shell.ts';
+import { listNames, type MaySee } from '../describe-folder.ts';
+import type { Kind } from '../kinds/kind.ts';
+import { describeUnread, printableName, warningsAboutBackup } from '../versions.ts';
+import type { Destination } from './destination.ts';
+import { kindOf } from './kind-of.ts';
+import type { KnownItem, PlannedItem } from './plan.ts';
+
+type Named = Pick<KnownItem, 'kind' | 'name'>;
+
+const STATES: Readonly<Record<PlannedItem['state'], string>> = {
+  missing: 'missing',
+  incomplete: 'partly there',
+  changed: 'changed since the backup',
+  taken: 'not back, since OpenBao has another of that name',
+  kept: 'left as OpenBao has it',
+  forbidden: 'not permitted for your token',
+  same: 'the same',
+};
+
+/** So many items have their details in the plan. */
+const SHOWN_DETAILS = 20;
+
+function count(number: number, [one, many]: Kind['noun']): string {
+  return `${number} ${number === 1 ? one : many}`;
+}
+
+/** The numbers of items by kind, such as `1 issuer, 2 revocations`. */
+export function countItems(items: readonly Pick<KnownItem, 'kind'>[]): string {
+  return Array.from(
+    Map.groupBy(items, ({ kind }) => kind),
+    ([{ noun }, group]) => count(group.length, noun),
+  ).join(', ');
+}
+
+/**
+ * One phrase for each kind, with the first names that may be shown.
+ * @param maySee gets a path in the mount
+ */
+export function nameItems(items: readonly Named[], label: string, maySee: MaySee): string[] {
+  return Array.from(
+    Map.groupBy(items, ({ kind }) => kind),
+    ([{ noun, folder }, group]) => {
+      const names = group.map(({ name }) => name);
+      return `${count(names.length, noun)}${label}${listNames(names, (name) => maySee(folder + name))}`;
+    },
+  );
+}
+
+/** What a backup has at the path. */
+export function describeFound(
+  found: RecoveredItems,
+  { items, unreadable }: { readonly items: readonly KnownItem[] } & Pick<RecoveredItems, 'unreadable'>,
+  maySee: MaySee,
+): string {
+  const groups = Map.groupBy(unreadable, ({ kind, reason }) => `${kind}\n${reason}`).values();
+  const lost = Array.from(groups).flatMap(([first, ...others]) => {
+    if (first === undefined) return [];
+    const noun = kindOf(found, first)?.noun ?? [first.kind, first.kind];
+    const paths = [first, ...others].map(({ path }) => path);
+    const reason = paths.some(maySee) ? ` (${printableName(first.reason)})` : '';
+    return `  ${count(paths.length, noun)} that cannot come back${reason}${listNames(paths, maySee)}`;
+  });
+  const has = items.length === 0 ? [] : [`  ${countItems(items)}`];
+  return [`${found.path} in ${found.backup}, made ${found.made}`, ...has, ...lost].join('\n');
+}
+
+/** The lines of a plan: what the live server has, and what would be written. */
+export function describeItemPlan(
+  plan: readonly PlannedItem[],
+  destination: Destination,
+  maySee: MaySee,
+): string[] {
+  const { namespace, mount, action, type, to } = destination;
+  const isEnabled = action === 'enable' && plan.some(({ willWrite }) => willWrite);
+  const rows = Object.entries(STATES).flatMap(([state, label]) => {
+    const items = plan.filter((item) => item.state === state);
+    const effect =
+      items[0]?.willWrite === true ? `, to be ${state === 'changed' ? 'overwritten' : 'written'}` : '';
+    return nameItems(items, ` ${label}${effect}`, maySee).map((row) => `  ${row}`);
+  });
+  return [
+    ...(to === undefined ? [] : [`Destination: ${to}`]),
+    ...(isEnabled ? [`  the secrets engine ${namespace}${mount} is missing, to be enabled as ${type}`] : []),
+    ...rows,
+    ...describeDetails(plan),
+  ];
+}
+
+function describeDetails(plan: readonly PlannedItem[]): string[] {
+  const detailed = plan.filter(({ comparison }) => (comparison?.details?.length ?? 0) > 0);
+  const more = detailed.length - SHOWN_DETAILS;
+  return [
+    ...detailed.slice(0, SHOWN_DETAILS).flatMap(({ kind, name, comparison }) => [
+      '',
+      `  ${kind.noun[0]} ${printableName(name)}:`,
+      // A tab is ordinary in a policy.
+      ...(comparison?.details ?? []).map((line) => `    ${line.split('\t').map(printableName).join('\t')}`),
+    ]),
+    ...(more > 0 ? ['', `  Add --output=json for the details of ${more} more.`] : []),
+  ];
+}
+
+/** What other backups may have. */
+export function warningsAboutItems(found: RecoveredItems, maySee: MaySee): string[] {
+  const older = found.older.map(({ backup, names, rolledBackTo }) => {
+    const which = rolledBackTo === undefined ? 'an older backup' : 'a backup that a restore has discarded';
+    return `${which} has ${names.length} more${listNames(names, maySee)}. To recover from it, use --backup=${shellWord(backup)}`;
+  });
+  const unread = found.unread.length === 0 ? [] : [describeUnread(found.unread)];
+  return [...warningsAboutBackup(found), ...older, ...unread];
+}

@@ -1,0 +1,172 @@
+/** Where items go in the live server, and whether that mount can take them. */
+import type { RecoveredItems } from '../../api/recovered-items.ts';
+import type { Values } from '../../archive/opened-backup.ts';
+import { Failure } from '../../base/failure.ts';
+import { shellWord } from '../../base/shell.ts';
+import type { Place } from '../kinds/kind.ts';
+import { baoCommand } from '../kv-commands.ts';
+import { secretPath } from '../kv-path.ts';
+import { liveEngines, resolvePath, type LiveEngine } from '../live/mounts.ts';
+import type { LiveSession } from '../live/permissions.ts';
+import type { LiveServer } from '../live/server.ts';
+import { kindOf } from './kind-of.ts';
+
+/** The mount that gets the items. */
+export interface Destination extends Place {
+  readonly type: string;
+  /** `enable`: no secrets engine is there, and one is enabled with the settings of the backup. */
+  readonly action: 'keep' | 'enable';
+  readonly enable?: Values | undefined;
+  /** With `--to`: that path from the root namespace. A folder has a trailing slash. */
+  readonly to?: string | undefined;
+  /** The name that `--to` gives one item. */
+  readonly name?: string | undefined;
+}
+
+/** Below an item are other endpoints, which a name with a slash would reach. */
+const ONE_SEGMENT = /^[^/]+$/;
+
+/**
+ * Finds the mount for some items. Changes nothing.
+ * @param typed the value of `--to`; the default is the path of the backup
+ * @throws {Failure} `config` if the mount has another type, was moved, or cannot be enabled; `server-forbidden` if the token may not
+ */
+export async function findDestination(
+  session: LiveSession,
+  found: RecoveredItems,
+  typed: string | undefined,
+): Promise<Destination> {
+  const { live } = session;
+  const { type, enable } = found;
+  const { mountPath, to, name } = wantedPlace(found, typed && secretPath(live.namespace, typed));
+  const { namespace, mount: there, rest } = await resolvePath(live, mountPath.slice(0, -1));
+  // The name of a namespace that is gone must not become part of the path of an engine.
+  if (
+    there === undefined &&
+    mountPath.startsWith(found.namespace) &&
+    namespace.length < found.namespace.length
+  )
+    throw namespaceGone(found);
+  if (to === undefined) await requireAsInBackup(live, found, namespace);
+  if (there === undefined) {
+    const destination = { namespace, mount: `${rest}/`, type, enable, to, name, action: 'enable' } as const;
+    await requireCanEnable(session, destination);
+    return destination;
+  }
+  if (rest !== '' || there.type?.replace(/^ns_/, '') !== type)
+    throw otherMount(found, mountPath, namespace, there);
+  return { namespace, mount: there.path, type, to, name, action: 'keep' };
+}
+
+function wantedPlace(
+  found: RecoveredItems,
+  path: string | undefined,
+): { mountPath: string; to?: string; name?: string } {
+  if (path === undefined) return { mountPath: found.namespace + found.mount };
+  const to = found.path.endsWith('/') ? `${path}/` : path;
+  return { to, ...splitDestination(found, to) };
+}
+
+/** A folder keeps its place in the mount, and one item its folder. */
+function splitDestination(found: RecoveredItems, to: string): { mountPath: string; name?: string } {
+  const below = found.path.slice((found.namespace + found.mount).length);
+  const [item] = [...found.items, ...found.unreadable];
+  const kind = item && kindOf(found, item);
+  const refuse = (form: string): never => {
+    throw new Failure('config', `--to: ${to} is not a path of the same kind as ${found.path}`, {
+      hint: `Write it as ${form}, where MOUNT is ${found.mount.slice(0, -1)} or another of the same type.`,
+    });
+  };
+  if (found.path.endsWith('/') || kind === undefined) {
+    if (!to.endsWith(`/${below}`)) refuse(`MOUNT/${below}`);
+    return { mountPath: to.slice(0, to.length - below.length) };
+  }
+  const end = to.lastIndexOf(`/${kind.folder}`) + 1;
+  const name = to.slice(end + kind.folder.length);
+  const isValid = kind.folder + name === below || (kind.names ?? ONE_SEGMENT).test(name);
+  if (end === 0 || !isValid) refuse(`MOUNT/${kind.folder}NAME`);
+  return { mountPath: to.slice(0, end), name: kind.isLowerCase === true ? name.toLowerCase() : name };
+}
+
+/** Without `--to`, items must not land in another namespace, or beside an engine that has moved. */
+async function requireAsInBackup(live: LiveServer, found: RecoveredItems, namespace: string): Promise<void> {
+  const { mount, mountId } = found;
+  if (namespace !== found.namespace) {
+    if (namespace.length < found.namespace.length) throw namespaceGone(found);
+    const message = `${found.namespace}${mount}: belongs to the namespace ${namespace} now, but not in the backup`;
+    throw new Failure('config', message, { hint: 'To write to that namespace or another path, add --to.' });
+  }
+  const engines = await liveEngines(live, namespace);
+  const moved = engines?.find(({ uuid, path }) => uuid !== undefined && uuid === mountId && path !== mount);
+  if (moved === undefined) return;
+  const to = (namespace + moved.path + found.path.slice((namespace + mount).length)).slice(
+    live.namespace.length,
+  );
+  throw new Failure(
+    'config',
+    `${namespace}${mount}: was moved to ${namespace}${moved.path} since the backup`,
+    {
+      hint: `To write it there, add --to=${shellWord(to)}`,
+    },
+  );
+}
+
+function namespaceGone({ namespace }: RecoveredItems): Failure {
+  return new Failure('config', `${namespace}: the namespace is gone, or your token may not use it`, {
+    hint: 'Create it with bao namespace create, and run the command again. To write to another namespace, use --to.',
+  });
+}
+
+function otherMount({ type }: RecoveredItems, path: string, namespace: string, there: LiveEngine): Failure {
+  const is = `${namespace}${there.path} of type ${plainType(there.type ?? 'unknown')}`;
+  return new Failure(
+    'config',
+    `${path}: nothing was written, because it is not of type ${plainType(type)}: OpenBao has ${is}`,
+    {
+      hint: type.startsWith('auth/')
+        ? 'Name an auth method of that type with --to.'
+        : 'Name another path with --to. A secrets engine is enabled there if none exists.',
+    },
+  );
+}
+
+function plainType(type: string): string {
+  return type.replace(/^auth\//, '');
+}
+
+async function requireCanEnable(
+  { permissions }: LiveSession,
+  { namespace, mount, type, enable }: Destination,
+): Promise<void> {
+  const where = `${namespace}${mount}: does not exist, or your token may not use it`;
+  if (enable === undefined || mount.startsWith('auth/')) {
+    const isAuth = type.startsWith('auth/') && mount.startsWith('auth/');
+    const command = baoCommand('auth enable', namespace, [
+      `-path=${plainType(mount).slice(0, -1)}`,
+      plainType(type),
+    ]);
+    throw new Failure('config', where, {
+      hint: isAuth
+        ? `An auth method does not come back from a backup. Enable it with ${command}, configure it, and run the command again.`
+        : 'Check the path and the policies of your token.',
+    });
+  }
+  const path = enablePath({ namespace, mount });
+  if (await permissions.allow('update', path)) return;
+  throw new Failure('server-forbidden', where, {
+    hint: `To enable it, the token's policy needs: path ${JSON.stringify(path)} { capabilities = ["update"] }`,
+  });
+}
+
+function enablePath({ namespace, mount }: Place): string {
+  return `${namespace}sys/mounts/${mount.slice(0, -1)}`;
+}
+
+/** Enables the secrets engine, if that was planned. OpenBao refuses a path that is in use. */
+export async function enableEngine(
+  { node, token, signal }: LiveServer,
+  destination: Destination,
+): Promise<void> {
+  if (destination.action !== 'enable') return;
+  await node.request('POST', enablePath(destination), { token, signal, body: destination.enable });
+}

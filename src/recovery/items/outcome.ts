@@ -1,0 +1,187 @@
+/** Whether all is back after a recovery of items, and the report that says what is. */
+import type { RecoveredItems } from '../../api/recovered-items.ts';
+import { Failure } from '../../base/failure.ts';
+import { shellWord } from '../../base/shell.ts';
+import { words } from '../../base/words.ts';
+import { listNames, type MaySee } from '../describe-folder.ts';
+import { printableName } from '../versions.ts';
+import { countItems, nameItems } from './describe.ts';
+import type { Destination } from './destination.ts';
+import { pathIn, type PlannedItem } from './plan.ts';
+import type { ItemWrites } from './write.ts';
+
+/** One item in a report. */
+export interface ReportedItem {
+  readonly kind: string;
+  /** From the root namespace. */
+  readonly path: string;
+  readonly state: PlannedItem['state'] | 'unreadable';
+  readonly written: boolean;
+  readonly details?: readonly string[] | undefined;
+}
+
+/** The JSON output of `recover` for items. It has no content, and only names that the token may see. */
+export interface ItemsReport extends Pick<
+  RecoveredItems,
+  'path' | 'backup' | 'made' | 'damaged' | 'moved' | 'rolledBackTo' | 'unread'
+> {
+  /** Items that were written to the live server or to the file, and those that were to be written and were not. */
+  readonly written: number;
+  readonly left: number;
+  /** With `--to`: the destination, from the root namespace. */
+  readonly to?: string;
+  /** Absent with `--file`. */
+  readonly engineAction?: Destination['action'];
+  /** Older backups, with the number of further items in each. */
+  readonly older: readonly { readonly backup: string; readonly count: number }[];
+  /** What does not come back with the written items. */
+  readonly limits?: readonly string[];
+  readonly items: readonly ReportedItem[];
+}
+
+/** The end of a recovery. Without a failure, it is complete for its backup. */
+export interface ItemsOutcome {
+  readonly report: ItemsReport;
+  readonly failure?: Failure | undefined;
+}
+
+/** A plan, and what it was made of. */
+export interface Planned {
+  readonly found: RecoveredItems;
+  readonly destination: Destination;
+  readonly plan: readonly PlannedItem[];
+  readonly maySee: MaySee;
+}
+
+/** The part of a report that the search decides. */
+export function reportOfSearch(found: RecoveredItems, maySee: MaySee): Omit<ItemsReport, 'written' | 'left'> {
+  const { path, backup, made, damaged, moved, rolledBackTo, unread, namespace, mount } = found;
+  const older = found.older.map((each) => ({ backup: each.backup, count: each.names.length }));
+  const items = found.unreadable
+    .filter((item) => maySee(item.path))
+    .map(({ kind, path: below, reason }): ReportedItem => {
+      return {
+        kind,
+        path: namespace + mount + below,
+        state: 'unreadable',
+        written: false,
+        details: [reason],
+      };
+    });
+  return { path, backup, made, damaged, moved, rolledBackTo, unread, older, items };
+}
+
+/** The report after some writes of a plan. */
+export function reportOfPlan(
+  { found, destination, plan, maySee }: Planned,
+  written: ReadonlySet<PlannedItem>,
+): ItemsReport {
+  const { items: unreadable, ...ofSearch } = reportOfSearch(found, maySee);
+  const items = plan
+    .filter(({ kind, name }) => maySee(kind.folder + name))
+    .map((item) => ({
+      ...{ kind: item.kind.noun[0], path: pathIn(destination, item), state: item.state },
+      ...{ written: written.has(item), details: item.comparison?.details },
+    }));
+  return {
+    ...ofSearch,
+    written: written.size,
+    left: plan.filter(({ willWrite }) => willWrite).length - written.size,
+    ...(destination.to !== undefined && { to: destination.to }),
+    engineAction: destination.action,
+    limits: [...new Set([...written].flatMap(({ kind }) => kind.limits ?? []))],
+    items: [...items, ...unreadable],
+  };
+}
+
+/** Why something is missing after the writes; undefined if all of this backup is back. */
+export function failureAfter(planned: Planned, writes: ItemWrites): Failure | undefined {
+  const { found, plan, maySee } = planned;
+  return (
+    writeFailure(planned, writes) ??
+    forbiddenFailure(
+      found,
+      plan.filter(({ state }) => state === 'forbidden'),
+      maySee,
+    ) ??
+    takenFailure(planned) ??
+    unreadableFailure(found, maySee) ??
+    (plan.some(({ willWrite }) => willWrite) ? undefined : nothingWritten(planned))
+  );
+}
+
+function writeFailure(
+  { found, plan }: Planned,
+  { written, failed, stopped }: ItemWrites,
+): Failure | undefined {
+  const cause = stopped ?? failed.values().next().value;
+  if (cause === undefined) return undefined;
+  const left = countItems(plan.filter((item) => item.willWrite && !written.has(item)));
+  const message = words`${found.path}: ${left} not written: ${cause.words}`;
+  return cause.with({ message, cause, hint: cause.hintWords ?? 'The same command writes what is left.' });
+}
+
+/** Fails if the token may not recover some items. */
+export function forbiddenFailure(
+  { path }: RecoveredItems,
+  items: readonly Pick<PlannedItem, 'kind' | 'name' | 'lacks'>[],
+  maySee: MaySee,
+): Failure | undefined {
+  if (items.length === 0) return undefined;
+  const [capability, where] = items.find(({ kind, name }) => maySee(kind.folder + name))?.lacks[0] ?? [];
+  const needs = where === undefined ? '' : `It lacks ${capability} on ${printableName(where)}. `;
+  return new Failure(
+    'server-forbidden',
+    `${path}: ${countItems(items)} not recovered: your token is not permitted`,
+    {
+      hint: `${needs}Run the command again with a token that may read and write each of them.`,
+    },
+  );
+}
+
+function takenFailure({ found, destination, plan, maySee }: Planned): Failure | undefined {
+  const taken = plan.filter(({ state }) => state === 'taken');
+  const [first] = taken;
+  if (first === undefined) return undefined;
+  const beside =
+    first.kind.onlyWithMount === undefined ? `${pathIn(destination, first)}-recovered` : undefined;
+  const how =
+    beside === undefined
+      ? 'To get all of the backup in a new engine, add --to=NEW-PATH/'
+      : `To keep both, ${found.path.endsWith('/') ? 'recover it alone with' : 'add'} --to=${shellWord(beside)}`;
+  const which = nameItems(taken, ' not back, since OpenBao has another of that name', maySee).join('; ');
+  return new Failure('object-exists', `${found.path}: ${which}`, {
+    hint: `It is never replaced, not even with --overwrite: what depends on it would be lost. ${how}`,
+  });
+}
+
+/** Fails if the backup has items that cannot come back. */
+export function unreadableFailure({ path, unreadable }: RecoveredItems, maySee: MaySee): Failure | undefined {
+  if (unreadable.length === 0) return undefined;
+  const paths = unreadable.map((item) => item.path);
+  const shown = unreadable.find((item) => maySee(item.path));
+  return new Failure(
+    'server-failed',
+    `${path}: not all is back: ${paths.length} cannot come back${listNames(paths, maySee)}`,
+    {
+      hint: shown && `${printableName(shown.path)}: ${printableName(shown.reason)}.`,
+    },
+  );
+}
+
+/** A run that wrote nothing must not pass for a recovery if the user's item, or another backup, differs. */
+function nothingWritten({ found: { path, older }, plan }: Planned): Failure | undefined {
+  if (!path.endsWith('/') && plan[0]?.state === 'changed') {
+    return new Failure(
+      'object-exists',
+      `${path}: nothing was written, since it has changed since the backup`,
+      {
+        hint: 'To replace it, add --overwrite. To keep both, add --to with another name.',
+      },
+    );
+  }
+  if (older[0] === undefined) return undefined;
+  return new Failure('object-missing', `${path}: nothing was written, and an older backup has more`, {
+    hint: `If you miss something, add --backup=${shellWord(older[0].backup)}`,
+  });
+}

@@ -1,0 +1,116 @@
+/** Holds the items of a backup against the live server and the token's rights. Changes nothing. */
+import type { RecoveredItems } from '../../api/recovered-items.ts';
+import { forEachConcurrently } from '../../base/concurrently.ts';
+import type { Comparison, Item, Kind, LiveState, Place, Target } from '../kinds/kind.ts';
+import { kindsOf } from '../kinds/kinds.ts';
+import type { RecoveringUser } from '../live/folder-session.ts';
+import { ignoreForbidden, type Capability, type Permissions } from '../live/permissions.ts';
+import type { Destination } from './destination.ts';
+import { kindOf } from './kind-of.ts';
+
+/** An item of a backup, whose content its kind has checked. */
+export interface KnownItem extends Item<unknown> {
+  readonly kind: Kind;
+}
+
+/** A capability that a token lacks, with its path from the root namespace. */
+export type Lack = readonly [Capability, string];
+
+/** One item in a plan. Its name is the one that it gets in the live server. */
+export interface PlannedItem extends KnownItem {
+  readonly state: LiveState | 'forbidden';
+  readonly willWrite: boolean;
+  /** Absent if the token may not read the item. */
+  readonly comparison?: Comparison | undefined;
+  readonly lacks: readonly Lack[];
+}
+
+/** The states in which an item is written without `--overwrite`. */
+export const ABSENT: ReadonlySet<string> = new Set<LiveState>(['missing', 'incomplete']);
+
+/** Splits the items of a search into those that this program knows, in the order of writing, and all that cannot come back. */
+export function knownItems(found: RecoveredItems): {
+  items: KnownItem[];
+  unreadable: RecoveredItems['unreadable'];
+} {
+  const items: KnownItem[] = [];
+  const unreadable = [...found.unreadable];
+  for (const { content, ...name } of found.items) {
+    const kind = kindOf(found, name);
+    const parsed = kind?.schema.safeParse(content);
+    if (kind !== undefined && parsed?.success === true)
+      items.push({ kind, name: name.path.slice(kind.folder.length), content: parsed.data });
+    else unreadable.push({ ...name, reason: 'the backup executor has another version than this plugin' });
+  }
+  const order = kindsOf(found.type);
+  return { items: items.toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind)), unreadable };
+}
+
+/** The API path of an item from the root namespace. */
+export function pathIn(
+  { namespace, mount }: Place,
+  { kind, name }: Pick<KnownItem, 'kind' | 'name'>,
+): string {
+  return namespace + mount + kind.folder + name;
+}
+
+/** Decides for each item what is written. */
+export async function planItems(
+  { live, permissions, hasKeys = false }: RecoveringUser,
+  { source, items }: { readonly source: Place; readonly items: readonly KnownItem[] },
+  destination: Destination,
+  overwrite: boolean,
+): Promise<PlannedItem[]> {
+  const target: Target = { live, namespace: destination.namespace, mount: destination.mount };
+  const pairs = items.map((original) => ({
+    original,
+    item: { ...original, name: destination.name ?? original.name, nameInBackup: original.name },
+  }));
+  const toRead = await findLacks(permissions, pairs, ({ original, item }) => [
+    ['read', pathIn(target, item)],
+    ...(hasKeys ? [] : [['read', pathIn(source, original)] as const]),
+  ]);
+  const comparisons = new Map<KnownItem, Comparison | undefined>();
+  await forEachConcurrently(
+    pairs.filter((pair) => toRead.get(pair)?.length === 0),
+    async ({ item }) => {
+      const isGone = destination.action === 'enable';
+      comparisons.set(
+        item,
+        isGone ? { state: 'missing' } : await item.kind.compare(target, item).catch(ignoreForbidden),
+      );
+    },
+  );
+  const toWrite = await findLacks(permissions, pairs, ({ original, item }) => {
+    const state = comparisons.get(item)?.state;
+    if (state === undefined || !isWanted(state, overwrite)) return [];
+    // Otherwise a token that may only see a key could copy it to where it may use it.
+    const isGuarded = !hasKeys && item.kind.hasPrivateKeys === true;
+    return [...rightsAt(target, item, state), ...(isGuarded ? rightsAt(source, original, state) : [])];
+  });
+  return pairs.map((pair) => {
+    const comparison = comparisons.get(pair.item);
+    const lacks = [...(toRead.get(pair) ?? []), ...(toWrite.get(pair) ?? [])];
+    const state = comparison === undefined || lacks.length > 0 ? 'forbidden' : comparison.state;
+    return { ...pair.item, state, willWrite: isWanted(state, overwrite), comparison, lacks };
+  });
+}
+
+function isWanted(state: PlannedItem['state'], overwrite: boolean): boolean {
+  return ABSENT.has(state) || (state === 'changed' && overwrite);
+}
+
+function rightsAt({ namespace, mount }: Place, item: KnownItem, state: LiveState): Lack[] {
+  return item.kind.rights(item, state).map(([capability, path]) => [capability, namespace + mount + path]);
+}
+
+/** Of the rights that each subject needs, those that the token does not have. */
+async function findLacks<T>(
+  permissions: Permissions,
+  subjects: readonly T[],
+  needsOf: (subject: T) => Lack[],
+): Promise<Map<T, Lack[]>> {
+  const needs = subjects.map((subject) => [subject, needsOf(subject)] as const);
+  const may = await permissions.readAll(needs.flatMap(([, rights]) => rights.map(([, path]) => path)));
+  return new Map(needs.map(([subject, rights]) => [subject, rights.filter((right) => !may(...right))]));
+}

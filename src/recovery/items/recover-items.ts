@@ -1,0 +1,103 @@
+/** One plan and one question for all kinds of item. */
+import type { RecoveredItems } from '../../api/recovered-items.ts';
+import { Failure } from '../../base/failure.ts';
+import { confirm } from '../../base/prompt.ts';
+import { note, warning } from '../../base/words.ts';
+import type { MaySee } from '../describe-folder.ts';
+import { doubtAboutItems, type CommandFor } from '../doubts.ts';
+import type { RecoveringUser } from '../live/folder-session.ts';
+import { identifyServer, requireConsentToOverwrite, type ServerIdentity } from '../live/identity.ts';
+import type { FolderFlags, FolderTerminal } from '../recover-folder.ts';
+import { countItems, describeFound, describeItemPlan, nameItems, warningsAboutItems } from './describe.ts';
+import { findDestination } from './destination.ts';
+import { failureAfter, reportOfPlan, type ItemsOutcome, type Planned } from './outcome.ts';
+import { knownItems, planItems, type PlannedItem } from './plan.ts';
+import { saveItems } from './save.ts';
+import { readItemAccess } from './visible.ts';
+import { writeItems, type ItemWrites } from './write.ts';
+
+/** What the recovery of items works with. */
+export interface ItemRecovery extends RecoveringUser {
+  readonly commandFor: CommandFor;
+}
+
+/**
+ * Shows the plan for items, asks, and writes them to the live server or to `file`.
+ * @throws {Failure} only before anything is written
+ */
+export async function recoverItems(
+  session: ItemRecovery,
+  given: RecoveredItems,
+  flags: FolderFlags,
+  terminal: FolderTerminal,
+): Promise<ItemsOutcome> {
+  const { log } = terminal;
+  const { items, unreadable } = knownItems(given);
+  const found = { ...given, unreadable };
+  const access = await readItemAccess(session, found);
+  if (flags.file !== undefined)
+    return saveItems(found, flags.file, { ...access, commandFor: session.commandFor }, log);
+  log(`\n${describeFound(found, { items, unreadable }, access.maySee)}`);
+  const destination = await findDestination(session, found, flags.to);
+  const maySee: MaySee = (path) => destination.name !== undefined || access.maySee(path);
+  const plan = await planItems(session, { source: found, items }, destination, flags.overwrite === true);
+  const planned = { found, destination, plan, maySee };
+  const server = await identifyServer(session.live, found.clusterId);
+  log(['', server.description, ...describeItemPlan(plan, destination, maySee)].join('\n'));
+  const wanted = plan.filter(({ willWrite }) => willWrite);
+  const doubt = wanted.length === 0 ? undefined : doubtAboutItems(found, session.commandFor);
+  if (doubt !== undefined) return { report: reportOfPlan(planned, new Set()), failure: doubt };
+  await requireConsent(wanted, server, flags, terminal);
+  const writes = await writeItems(session.live, destination, wanted, log);
+  const report = reportOfPlan(planned, writes.written);
+  log(`\n${destination.to ?? found.path}: ${describeResult(planned, writes)}`);
+  for (const limit of report.limits ?? []) log(note(limit));
+  for (const line of [...leftovers(planned, writes), ...warningsAboutItems(found, maySee)])
+    log(warning(line));
+  return { report, failure: failureAfter(planned, writes) };
+}
+
+async function requireConsent(
+  wanted: readonly PlannedItem[],
+  server: ServerIdentity,
+  flags: FolderFlags,
+  { process, signal }: FolderTerminal,
+): Promise<void> {
+  if (wanted.length === 0) return;
+  if (wanted.some(({ kind }) => kind.hasPrivateKeys)) requireSameCluster(server, flags);
+  if (wanted.some(({ state }) => state === 'changed')) requireConsentToOverwrite(server, flags);
+  if (flags.yes === true) return;
+  const prompt = `Type yes to write ${countItems(wanted)} there`;
+  await confirm({ prompt, expected: 'yes', otherwise: 'nothing was written' }, process, signal);
+}
+
+/** The administrators of that cluster could use a private key from then on, so a typed yes is not enough. */
+function requireSameCluster({ isSame, isOther }: ServerIdentity, { otherCluster }: FolderFlags): void {
+  if (isSame || otherCluster === true) return;
+  const where = isOther ? 'another cluster' : 'a server that does not show its cluster in sys/health';
+  throw new Failure('config', `nothing was written: this would copy private keys into ${where}`, {
+    hint: 'Check the address and the backup. If both are right, add --other-cluster.',
+  });
+}
+
+function describeResult({ plan }: Planned, { written }: ItemWrites): string {
+  if (written.size > 0) return `${countItems([...written])} written`;
+  const isSame = plan.length > 0 && plan.every(({ state }) => state === 'same');
+  // A backup that was made after a mistake has the wrong policy, or the key that an application has made since.
+  const earlier =
+    '. OpenBao has all of this backup already. For an earlier state, add --before or --backup: the command changes shows which backup has it.';
+  return `nothing was written${isSame ? earlier : ''}`;
+}
+
+/** What is not as it was in the backup, beyond what the failure says. */
+function leftovers({ found, plan, maySee }: Planned, { written }: ItemWrites): string[] {
+  if (!found.path.endsWith('/')) return [];
+  const changed = plan.filter(({ state, willWrite }) => state === 'changed' && !willWrite);
+  const left = plan.filter((item) => item.willWrite && !written.has(item));
+  return [
+    ...nameItems(changed, ' changed since the backup, and not overwritten', maySee).map(
+      (line) => `${line}. To replace what OpenBao has, add --overwrite`,
+    ),
+    ...nameItems(left, ' left to write', maySee).map((line) => `${line}. Run the same command again`),
+  ];
+}

@@ -1,0 +1,56 @@
+import type { RecoveredItems } from '../../api/recovered-items.ts';
+import { Failure } from '../../base/failure.ts';
+import { writePrivateFile } from '../../base/new-file.ts';
+import { warning } from '../../base/words.ts';
+import { doubtAboutItems, type CommandFor } from '../doubts.ts';
+import type { FolderTerminal } from '../recover-folder.ts';
+import { countItems, describeFound, warningsAboutItems } from './describe.ts';
+import { kindOf } from './kind-of.ts';
+import { forbiddenFailure, reportOfSearch, unreadableFailure, type ItemsOutcome } from './outcome.ts';
+import { knownItems, pathIn, type KnownItem } from './plan.ts';
+import type { ItemAccess } from './visible.ts';
+
+/**
+ * Writes items to a new file: one as the body of its request, a folder as an object with the paths in the mount as keys.
+ * @throws {Failure} `config` for private keys, and if the file cannot be written
+ */
+export function saveItems(
+  given: RecoveredItems,
+  file: string,
+  { maySee, mayRead, commandFor }: ItemAccess & { readonly commandFor: CommandFor },
+  log: FolderTerminal['log'],
+): ItemsOutcome {
+  requireNoPrivateKeys(given);
+  const { items: all, unreadable } = knownItems(given);
+  const found = { ...given, unreadable };
+  log(`\n${describeFound(found, { items: all, unreadable }, maySee)}`);
+  const pathOf = ({ kind, name }: KnownItem): string => kind.folder + name;
+  const items = all.filter((item) => mayRead(pathOf(item)));
+  const forbidden = all.filter((item) => !mayRead(pathOf(item)));
+  const report = reportOfSearch(found, maySee);
+  const doubt = doubtAboutItems(found, commandFor);
+  if (doubt !== undefined) return { report: { ...report, written: 0, left: items.length }, failure: doubt };
+  if (items.length > 0) {
+    const byPath = Object.fromEntries(items.map((item) => [pathOf(item), item.content]));
+    writePrivateFile(file, found.path.endsWith('/') ? byPath : items[0]?.content);
+    log(`\n${file}: has ${countItems(items)}`);
+  }
+  for (const line of warningsAboutItems(found, maySee)) log(warning(line));
+  const lacking = forbidden.map((item) => ({ ...item, lacks: [['read', pathIn(found, item)] as const] }));
+  return {
+    report: { ...report, written: items.length, left: 0 },
+    failure: forbiddenFailure(found, lacking, maySee) ?? unreadableFailure(found, maySee),
+  };
+}
+
+/** A kind that this program does not know may have some too. */
+function requireNoPrivateKeys(found: RecoveredItems): void {
+  const isHarmless = [...found.items, ...found.unreadable].every((item) => {
+    const kind = kindOf(found, item);
+    return kind !== undefined && kind.hasPrivateKeys !== true;
+  });
+  if (isHarmless) return;
+  throw new Failure('config', `--file: ${found.path} has private keys, which go only into a live server`, {
+    hint: 'Remove --file. To get them beside what OpenBao has now, add --to.',
+  });
+}
