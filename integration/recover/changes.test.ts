@@ -147,7 +147,7 @@ describe.each([
     expect(await lines('apps/busy')).toEqual([
       0,
       'T: appeared (version 1): +password, +user <- #1 v1',
-      'between T and T: written (versions 2 to 3): no backup has the values',
+      'between T and T: written (versions 2 to 3): no backup that was read has the values',
       'T: written (versions 4 to 5): ~password <- #3 v5',
     ]);
     expect(await lines('old/db')).toEqual([

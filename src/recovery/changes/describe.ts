@@ -97,7 +97,7 @@ function describeWhat({ change, version, lastVersion, fields, restored = '' }: C
 }
 
 function describeFields(fields: Change['fields']): string {
-  if (fields === undefined) return 'no backup has the values';
+  if (fields === undefined) return 'no backup that was read has the values';
   const signed = (sign: string, names: readonly string[]): string[] =>
     names.map((name) => sign + printableName(name));
   const all = [...signed('~', fields.changed), ...signed('+', fields.added), ...signed('-', fields.removed)];

@@ -167,7 +167,7 @@ test.each<[string, Fill[], string[]]>([
     [versioned([v1, wrote(2.25), wrote(2.5, A)])],
     [
       `${FIRST} <- #3 v1`,
-      '2.25: written (version 2): no backup has the values',
+      '2.25: written (version 2): no backup that was read has the values',
       '2.5: written (version 3): no field differs from the last known values <- #3 v3',
     ],
   ],
@@ -176,7 +176,7 @@ test.each<[string, Fill[], string[]]>([
     [versioned([v3], 9)],
     [
       `${FIRST} <- #2 v1`,
-      'between 2 and 2.5: written (versions 2 to 8): no backup has the values',
+      'between 2 and 2.5: written (versions 2 to 8): no backup that was read has the values',
       '2.5: written (version 9): ~password <- #3 v9',
     ],
   ],
@@ -455,4 +455,12 @@ test('the plugin learns that it has to ask for unseal keys if only older backups
     code: 0,
     stdout: expect.stringContaining('changed: ~password'),
   });
+});
+
+test('a named backup is read, even if it is of a test', async () => {
+  const { lines, key } = await history(plain(A), [plain(B), { kind: 'pre-restore', isTest: true }]);
+
+  expect((await lines('secret/db', `--backup=${key(2)}`)).at(-1)).toBe(
+    'between 1 and 2: changed: ~password <- #2',
+  );
 });

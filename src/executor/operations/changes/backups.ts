@@ -51,7 +51,8 @@ export function routeThrough(catalogue: Catalogue, query: RouteQuery): Route {
   const { last, since, before, now } = query;
   const endsInTime = (time: Date): boolean => before === undefined || time < before;
   const listed = catalogue.backups.filter(
-    ({ isTest, finished }) => isTest !== true && !isFuture(finished, now) && endsInTime(finished),
+    ({ key, isTest, finished }) =>
+      key === last.key || (isTest !== true && !isFuture(finished, now) && endsInTime(finished)),
   );
   const own = ofCluster(inOrder(listed, catalogue.modified), last);
   const baseline = own.findLastIndex(({ finished }) => since !== undefined && finished < since);
@@ -70,7 +71,7 @@ export function routeThrough(catalogue: Catalogue, query: RouteQuery): Route {
   const unusable = [...catalogue.unusable, ...futureBackups(catalogue.backups, now)]
     .filter((each) => {
       const { clusterId, time = each.stored } = parseObjectKey(each.key) ?? {};
-      const isOwn = clusterId !== undefined && last.cluster.id.startsWith(clusterId);
+      const isOwn = clusterId !== undefined && last.cluster.id.startsWith(clusterId) && each.key !== last.key;
       return isOwn && beginsInTime(time) && endsInTime(time) && !mayBeRunning(each, now);
     })
     .map(({ key, failure }) => ({ backup: key, code: failure.code, problem: problemOf(failure, key) }));
