@@ -204,8 +204,11 @@ describe.each([
   }
 
   test('CHANGES-3: the plugin shows changes only to a token that may read the path, whether or not a backup has it', async () => {
-    await enable('later');
-    const readable = ['apps/data/*', 'old/data/db', 'later/data/*', 'sys/policies/acl/*'];
+    // No backup has this engine.
+    const namespace = hasNamespaces ? 'new/' : '';
+    if (hasNamespaces) await server().write('sys/namespaces/new', {});
+    await enable('later', namespace);
+    const readable = ['apps/data/*', 'old/data/db', `${namespace}later/data/*`, 'sys/policies/acl/*'];
     const reader = await tokenWith('reader', 'read', readable);
     const lister = await tokenWith('lister', 'list', ['apps/metadata/*']);
     const expected = {
@@ -213,7 +216,7 @@ describe.each([
       'apps/none': ['object-missing', 'server-forbidden'],
       'apps/web': ['object-missing', 'config'],
       'old/db': [2, 'server-forbidden'],
-      'later/db': ['object-missing', 'server-forbidden'],
+      [`${namespace}later/db`]: ['object-missing', 'server-forbidden'],
       'sys/policies/acl/app': [3, 'server-forbidden'],
     };
 

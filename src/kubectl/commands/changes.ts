@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { readFollowed, readProgress, type Changes, type Followed } from '../../api/changes.ts';
+import { engineOf } from '../../api/kv-engine.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import type { HelpText } from '../../base/help.ts';
 import {
@@ -12,7 +13,7 @@ import {
 import { failureOf, refusalOf } from '../../recovery/changes/failures.ts';
 import { pathToFollow, PERIOD_HELP, periodOf } from '../../recovery/changes/request.ts';
 import { apiPath, folderPath } from '../../recovery/kv-path.ts';
-import { liveLocation } from '../../recovery/live/mounts.ts';
+import { liveLocation, resolvePath } from '../../recovery/live/mounts.ts';
 import { readPermissions, type Permissions } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import { unreadableResult } from '../jobs/exec-executor.ts';
@@ -134,15 +135,10 @@ async function requireRead(live: LiveServer, permissions: Permissions, followed:
 
 /** The API path that `bao kv get` would read now. */
 async function liveReadPath(live: LiveServer, path: string): Promise<string> {
-  const { namespace } = live;
-  const now = await liveLocation(live, {
-    namespace,
-    mount: '',
-    engine: 1,
-    name: path.slice(namespace.length),
-  });
-  // The response for an engine of a child namespace does not name that namespace.
-  return namespace + now.mount + now.name === path ? apiPath(now, 'data') : path;
+  const { namespace, mount, rest: name } = await resolvePath(live, path);
+  return mount === undefined
+    ? path
+    : apiPath({ namespace, mount: mount.path, engine: engineOf(mount), name }, 'data');
 }
 
 /** Only a token that may list a folder learns that it is one. */

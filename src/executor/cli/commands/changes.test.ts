@@ -352,11 +352,11 @@ test('keys that do not open the newest backup end the run at once', async () => 
   expect(await run()).toEqual({ code: 44, stdout: '', stderr: expect.not.stringContaining('2 of 2') });
 });
 
-test('a policy is followed like a secret, also in a namespace and under its older path', async () => {
+test('a policy is followed like a secret, also in a namespace, under its older path and in capitals', async () => {
   const policy = (text: string): Fill => inTeam((team) => team.policy('app', `# ${CONFIDENTIAL} ${text}`));
   const { lines } = await history(inTeam(nothing), policy('a'), policy('a'), policy('b'), nothing);
 
-  for (const path of ['team/sys/policies/acl/app', 'team/sys/policy/app']) {
+  for (const path of ['team/sys/policies/acl/app', 'team/sys/policy/app', 'team/sys/policies/acl/App']) {
     expect(await lines(path)).toEqual([
       'between 1 and 2: appeared: +policy <- #3',
       'between 3 and 4: changed: ~policy <- #4',
@@ -414,6 +414,16 @@ test('each printed command recovers the values of its change', async () => {
     recovered.push(JSON.parse(readFileSync(file, 'utf8')));
   }
   expect(recovered).toEqual([A, B, C]);
+});
+
+test('the printed command recovers the text of a policy', async () => {
+  const { run } = await history((root) => root.policy('app', '# first'), nothing);
+  const { stdout } = await run(['sys/policies/acl/app']);
+  const file = join(files.folder, 'policy');
+
+  await execute([...(/recover .*/.exec(stdout)?.[0].split(' ') ?? []), `--file=${file}`]);
+
+  expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({ policy: '# first' });
 });
 
 test('for the plugin, standard error has only the progress, and the result says what a token must read', async () => {
