@@ -1,7 +1,7 @@
 /** Holds the items of a backup against the live server and the token's rights. Changes nothing. */
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
-import type { Comparison, Item, Kind, LiveState, Place, Target } from '../kinds/kind.ts';
+import type { Comparison, Item, Kind, LiveState, Place, Right, Target } from '../kinds/kind.ts';
 import { kindsOf } from '../kinds/kinds.ts';
 import type { RecoveringUser } from '../live/folder-session.ts';
 import { ignoreForbidden, type Capability, type Permissions } from '../live/permissions.ts';
@@ -90,7 +90,8 @@ export async function planItems(
   });
   return pairs.map((pair) => {
     const comparison = comparisons.get(pair.item);
-    const lacks = [...(toRead.get(pair) ?? []), ...(toWrite.get(pair) ?? [])];
+    const toCompare = inPlace(target, comparison?.lacks ?? []);
+    const lacks = [...(toRead.get(pair) ?? []), ...toCompare, ...(toWrite.get(pair) ?? [])];
     const state = comparison === undefined || lacks.length > 0 ? 'forbidden' : comparison.state;
     return { ...pair.item, state, willWrite: isWanted(state, overwrite), comparison, lacks };
   });
@@ -100,8 +101,12 @@ function isWanted(state: PlannedItem['state'], overwrite: boolean): boolean {
   return ABSENT.has(state) || (state === 'changed' && overwrite);
 }
 
-function rightsAt({ namespace, mount }: Place, item: KnownItem, state: LiveState): Lack[] {
-  return item.kind.rights(item, state).map(([capability, path]) => [capability, namespace + mount + path]);
+function rightsAt(place: Place, item: KnownItem, state: LiveState): Lack[] {
+  return inPlace(place, item.kind.rights(item, state));
+}
+
+function inPlace({ namespace, mount }: Place, rights: readonly Right[]): Lack[] {
+  return rights.map(([capability, path]) => [capability, namespace + mount + path]);
 }
 
 /** Of the rights that each subject needs, those that the token does not have. */

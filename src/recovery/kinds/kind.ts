@@ -53,6 +53,8 @@ export interface Comparison {
   readonly details?: readonly string[] | undefined;
   /** With `changed`: what the live server has. The write is refused if that is no longer so. */
   readonly found?: unknown;
+  /** Rights that the token turned out to lack for the comparison. The item then counts as not permitted, whatever the state. */
+  readonly lacks?: readonly Right[];
 }
 
 /** A capability on an API path, relative to the mount. */
