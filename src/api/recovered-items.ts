@@ -9,6 +9,8 @@ const nameSchema = z.object({
   path: z.string(),
 });
 
+const contentsSchema = z.array(nameSchema.extend({ content: z.unknown() })).readonly();
+
 /** See {@link RecoveredItems}. */
 export const itemsSchema = z.object({
   /** What was asked for, from the root namespace. A folder has a trailing slash. */
@@ -24,7 +26,9 @@ export const itemsSchema = z.object({
   ...originSchema.shape,
   /** Whether the user has named the backup. */
   isNamed: z.boolean(),
-  items: z.array(nameSchema.extend({ content: z.unknown() })).readonly(),
+  items: contentsSchema,
+  /** The settings of the engine that are outside the path. They are written only if it is enabled. */
+  engineSettings: contentsSchema.optional(),
   /** Items that the backup has, and that cannot come back. */
   unreadable: z.array(nameSchema.extend({ reason: z.string() })).readonly(),
   /** Older backups with further items of the folder, by their paths in the mount. */

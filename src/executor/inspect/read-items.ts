@@ -18,6 +18,7 @@ export interface ItemsInBackup {
   readonly place: Pick<RecoveredItems, 'path' | 'namespace' | 'mount' | 'type' | 'mountId' | 'enable'>;
   readonly within: InMount;
   readonly contents: ItemContents;
+  readonly engineSettings: ItemContents['items'];
   /** Those that only a sandbox can read. */
   readonly forSandbox: readonly ListedItem[];
 }
@@ -57,8 +58,10 @@ export async function readItems(
   if (wanted.length === 0) return missAt(within, path, wrongForm(named, below));
   const needsSandbox = ({ kind }: ListedItem): boolean => kind.needsSandbox === true && !backup.readApi;
   const now = wanted.filter((item) => !needsSandbox(item));
+  const settings = listed.filter((item) => item.kind.isEngineSetting === true && !wanted.includes(item));
   return {
     place: placeOf(within, isFolder),
+    engineSettings: (await readContents(backup, within, settings)).items,
     within,
     contents: await readContents(backup, within, now),
     forSandbox: wanted.filter(needsSandbox),

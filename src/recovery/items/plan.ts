@@ -57,15 +57,20 @@ export function pathIn(
 /** Decides for each item what is written. */
 export async function planItems(
   { live, permissions, hasKeys = false }: RecoveringUser,
-  { source, items }: { readonly source: Place; readonly items: readonly KnownItem[] },
+  { source, items }: { readonly source: RecoveredItems; readonly items: readonly KnownItem[] },
   destination: Destination,
   overwrite: boolean,
 ): Promise<PlannedItem[]> {
   const target: Target = { live, namespace: destination.namespace, mount: destination.mount };
-  const pairs = items.map((original) => ({
+  const settings = destination.action === 'enable' ? (source.engineSettings ?? []) : [];
+  const pairAs = (original: KnownItem, name = original.name): Record<'original' | 'item', KnownItem> => ({
     original,
-    item: { ...original, name: destination.name ?? original.name, nameInBackup: original.name },
-  }));
+    item: { ...original, name, nameInBackup: original.name },
+  });
+  const pairs = [
+    ...knownItems({ ...source, items: settings }).items.map((setting) => pairAs(setting)),
+    ...items.map((original) => pairAs(original, destination.name)),
+  ];
   const toRead = await findLacks(permissions, pairs, ({ original, item }) => [
     ['read', pathIn(target, item)],
     ...(hasKeys ? [] : [['read', pathIn(source, original)] as const]),

@@ -29,8 +29,9 @@ export async function readItemAccess(
     await permissions.requireRead(prefix + addressable(paths[0] ?? ''), found.path);
   const folders = kindsOf(found.type).map(({ folder }) => folder);
   const older = found.older.flatMap(({ names }) => names);
+  const settings = (found.engineSettings ?? []).map(({ path }) => path);
   const may = await permissions.readAll(
-    [...folders, ...paths, ...older].map((path) => prefix + addressable(path)),
+    [...folders, ...paths, ...older, ...settings].map((path) => prefix + addressable(path)),
   );
   const mayRead = (path: string): boolean => may('read', prefix + addressable(path));
   const listed = folders.filter((folder) => may('list', prefix + folder));

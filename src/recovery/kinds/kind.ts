@@ -80,6 +80,8 @@ export interface Kind<Content = unknown> {
   readonly needsSandbox?: boolean;
   /** Why it comes back only with its whole mount, if that is so. */
   readonly onlyWithMount?: string;
+  /** Whether it is a setting of its secrets engine, which also comes back if that is enabled for other items. */
+  readonly isEngineSetting?: boolean;
   /** Whether a server removes such items by itself, so that it is no loss if only older backups have them. */
   readonly expires?: boolean;
   /** What does not come back with such items, as a sentence for the result. */

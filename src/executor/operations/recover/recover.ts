@@ -35,7 +35,7 @@ function startSearch<T extends object>(
 }
 
 async function itemsOf(search: BackupSearch<object>, hit: Hit<ItemsInBackup>): Promise<RecoveredItems> {
-  const { place, within } = hit.found;
+  const { place, within, engineSettings } = hit.found;
   const origin = await newerBackups(search, hit, { ...place, name: within.rest });
   const contents = await withSandboxItems(search, hit);
   const more = await findMoreItems(search, hit, contents);
@@ -45,6 +45,7 @@ async function itemsOf(search: BackupSearch<object>, hit: Hit<ItemsInBackup>): P
     ...sourceOf(search, hit),
     isNamed: search.input.isNamed === true,
     ...contents,
+    engineSettings,
     ...more,
   };
 }
