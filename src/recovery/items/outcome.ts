@@ -51,6 +51,8 @@ export interface Planned {
   readonly destination: Destination;
   readonly plan: readonly PlannedItem[];
   readonly maySee: MaySee;
+  /** What the paths that the user types are relative to. */
+  readonly userNamespace: string;
 }
 
 /** The part of a report that the search decides. */
@@ -139,12 +141,12 @@ export function forbiddenFailure(
   );
 }
 
-function takenFailure({ found, destination, plan, maySee }: Planned): Failure | undefined {
+function takenFailure({ found, destination, plan, maySee, userNamespace }: Planned): Failure | undefined {
   const taken = plan.filter(({ state }) => state === 'taken');
   const [first] = taken;
   if (first === undefined) return undefined;
-  const beside =
-    first.kind.onlyWithMount === undefined ? `${pathIn(destination, first)}-recovered` : undefined;
+  const asTyped = pathIn(destination, first).slice(userNamespace.length);
+  const beside = first.kind.onlyWithMount === undefined ? `${asTyped}-recovered` : undefined;
   const how =
     beside === undefined
       ? 'To get all of the backup in a new engine, add --to=NEW-PATH/'

@@ -41,7 +41,7 @@ export async function recoverItems(
   const destination = await findDestination(session, found, flags.to);
   const maySee: MaySee = (path) => destination.name !== undefined || access.maySee(path);
   const plan = await planItems(session, { source: found, items }, destination, flags.overwrite === true);
-  const planned = { found, destination, plan, maySee };
+  const planned = { found, destination, plan, maySee, userNamespace: session.live.namespace };
   const server = await identifyServer(session.live, found.clusterId);
   log(['', server.description, ...describeItemPlan(plan, destination, maySee)].join('\n'));
   const wanted = plan.filter(({ willWrite }) => willWrite);
