@@ -3,7 +3,7 @@ import type { RecoveredItems } from '../../api/recovered-items.ts';
 import type { Values } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
-import type { Place } from '../kinds/kind.ts';
+import type { Kind, Place } from '../kinds/kind.ts';
 import { baoCommand } from '../kv-commands.ts';
 import { secretPath } from '../kv-path.ts';
 import { liveEngines, resolvePath, type LiveEngine } from '../live/mounts.ts';
@@ -84,8 +84,12 @@ function splitDestination(found: RecoveredItems, to: string): { mountPath: strin
   const end = to.lastIndexOf(`/${kind.folder}`) + 1;
   const name = to.slice(end + kind.folder.length);
   const isValid = kind.folder + name === below || (kind.names ?? ONE_SEGMENT).test(name);
-  if (end === 0 || !isValid) refuse(`MOUNT/${kind.folder}NAME`);
+  if (end === 0 || !isValid) refuse(formOfPath(kind));
   return { mountPath: to.slice(0, end), name: kind.isLowerCase === true ? name.toLowerCase() : name };
+}
+
+function formOfPath({ folder, names }: Kind): string {
+  return `MOUNT/${folder}NAME${names === undefined ? '' : ` with a NAME that matches ${String(names)}`}`;
 }
 
 /** Without `--to`, items must not land in another namespace, or beside an engine that has moved. */
