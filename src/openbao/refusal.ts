@@ -78,6 +78,8 @@ export class ServerFailure extends Failure {
 
 /** The refusals that callers act on, by OpenBao's text: it has no error codes. The first match counts. */
 const REASONS = [
+  // It quotes the name of a transit key, which could match a later pattern.
+  ['key-exists', /key ".*" already exists/],
   ['check-and-set', /check-and-set/],
   // A new KV engine refuses all requests until it has set up its storage.
   ['engine-upgrading', /upgrad/i],
@@ -88,6 +90,7 @@ const REASONS = [
   // Autopilot has noted the change, and has not made it yet.
   ['voter-change-requested', /server is (not|already) a non-voter/],
   ['leadership-lost', /leadership lost|not the leader/],
+  ['string-too-long', /JSON string value exceeds allowed length/],
 ] as const;
 
 /** The `reason` of a failure that {@link refused} returns. */

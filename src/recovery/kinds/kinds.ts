@@ -1,8 +1,9 @@
 import type { Kind } from './kind.ts';
 import { aclPolicy, passwordPolicy } from './policy.ts';
+import { transitConfig, transitKey } from './transit-key.ts';
 
 /** All kinds, in the order in which they are written. */
-export const KINDS: readonly Kind[] = [aclPolicy, passwordPolicy];
+export const KINDS: readonly Kind[] = [aclPolicy, passwordPolicy, transitConfig, transitKey];
 
 /** The kinds that a mount has. @param type as in {@link Kind.types} */
 export function kindsOf(type: string): Kind[] {

@@ -1,0 +1,149 @@
+/**
+ * Whether a live transit key is the key of a backup. The API shows no key material, and times only to the second, so the server is asked to
+ * verify an HMAC that was made with each version in the backup.
+ */
+import { createHmac } from 'node:crypto';
+import * as z from 'zod';
+import { formatTime } from '../../base/units.ts';
+import { baoCommand } from '../kv-commands.ts';
+import { ignoreForbidden } from '../live/permissions.ts';
+import type { Comparison, Target } from './kind.ts';
+import { requestLive } from './requests.ts';
+import type { KeyVersion, StoredKey } from './transit-stored.ts';
+
+const MESSAGE = Buffer.from('Is this the key of the backup?');
+/** Versions in one request. Each has four strings, and OpenBao accepts 1,000 in a body by default. */
+const BATCH = 200;
+
+const createdSchema = z.union([
+  z.number(),
+  z
+    .object({ creation_time: z.string() })
+    .transform((key) => Math.floor(Date.parse(key.creation_time) / 1_000)),
+]);
+const liveSchema = z.object({
+  type: z.string(),
+  latest_version: z.int(),
+  min_available_version: z.int(),
+  min_decryption_version: z.int(),
+  soft_deleted: z.boolean().default(false),
+  /** When each usable version was created, in seconds since 1970. A key of the type `hmac` shows none. */
+  keys: z.record(z.string(), createdSchema).catch({}),
+});
+const verifiedSchema = z.object({
+  batch_results: z.array(z.object({ valid: z.boolean().default(false) })),
+});
+
+type LiveKey = z.output<typeof liveSchema>;
+
+/** Both keys, and where the live one is. */
+interface Pair {
+  readonly target: Target;
+  readonly name: string;
+  readonly key: StoredKey;
+  readonly live: LiveKey;
+}
+
+const taken = (...details: string[]): Comparison => ({ state: 'taken', details });
+
+/** See `Kind.compare`. It returns `same` only if the live key is proven to have all versions of the backup's. */
+export async function compareKey(target: Target, name: string, key: StoredKey): Promise<Comparison> {
+  const live = liveSchema.optional().parse(await requestLive(target, 'GET', `keys/${name}`));
+  if (live === undefined) {
+    const undo = `It was soft-deleted, and comes back so. To use it: ${undoCommand(target, name)}`;
+    return { state: 'missing', details: [describeKey(key), ...(key.isSoftDeleted ? [undo] : [])] };
+  }
+  const pair = { target, name, key, live };
+  if (key.type !== undefined && key.type !== live.type)
+    return taken(`The live key has the type ${live.type}, and the backup's ${key.type}.`);
+  const usable = key.versions.filter(
+    ({ number }) => number >= live.min_decryption_version && number <= live.latest_version,
+  );
+  const other = usable.find(({ number, created }) => (live.keys[number] ?? created) !== created);
+  if (other !== undefined) return differsAt(pair, other);
+  return live.soft_deleted ? compareSoftDeleted(pair) : compareVersions(pair, usable);
+}
+
+/** A soft-deleted key verifies nothing. If the backup has it in that state too, no use of it was lost. */
+function compareSoftDeleted({ target, name, key }: Pair): Comparison {
+  const details = [
+    'The live key is soft-deleted, so it cannot be compared.',
+    `To undo that: ${undoCommand(target, name)}`,
+  ];
+  return { state: key.isSoftDeleted ? 'kept' : 'taken', details };
+}
+
+/** A key only gets new versions at its end, so two keys that share a version have had the same earlier ones. */
+async function compareVersions(pair: Pair, usable: readonly KeyVersion[]): Promise<Comparison> {
+  const { target, name, key, live } = pair;
+  const lacking = key.versions.filter(
+    ({ number }) => number < live.min_available_version || number > live.latest_version,
+  );
+  const lack = lacking.length === 0 ? [] : [`The live key lacks ${describeVersions(lacking)} of the backup.`];
+  const disabled = key.versions.filter(
+    ({ number }) =>
+      number >= Math.max(key.minDecryptionVersion, live.min_available_version) &&
+      number < live.min_decryption_version,
+  );
+  const disabling = describeDisabled(pair, disabled);
+  const provable = usable.filter(({ hmacKey }) => hmacKey !== undefined);
+  if (provable.length === 0)
+    return taken('The live key has no usable version that can be compared.', ...lack, ...disabling);
+  const results = await verify(target, name, provable).catch(ignoreForbidden);
+  if (results === undefined) return { state: 'taken', lacks: [['update', `verify/${name}`]] };
+  const other = provable.find((_version, index) => results[index] !== true);
+  if (other !== undefined) return differsAt(pair, other);
+  return lack.length > 0 ? taken(...lack) : { state: 'same', details: disabling };
+}
+
+/** For each version, whether the live key has it. */
+async function verify(target: Target, name: string, versions: readonly KeyVersion[]): Promise<boolean[]> {
+  const results: boolean[] = [];
+  for (let start = 0; start < versions.length; start += BATCH) {
+    const batch = versions.slice(start, start + BATCH).map(({ number, hmacKey = '' }) => ({
+      input: MESSAGE.toString('base64'),
+      hmac: `vault:v${number}:${createHmac('sha256', hmacKey).update(MESSAGE).digest('base64')}`,
+    }));
+    const response = await requestLive(target, 'POST', `verify/${name}`, { batch_input: batch });
+    results.push(...verifiedSchema.parse(response).batch_results.map(({ valid }) => valid));
+  }
+  return results;
+}
+
+function differsAt({ live }: Pair, { number, created }: KeyVersion): Comparison {
+  const liveCreated = live.keys[number] ?? created;
+  const times =
+    liveCreated === created
+      ? ''
+      : `: it was created ${describeTime(liveCreated)}, and the backup's ${describeTime(created)}`;
+  return taken(`Version ${number} of the live key differs from the backup's${times}.`);
+}
+
+function describeDisabled({ target, name }: Pair, disabled: readonly KeyVersion[]): string[] {
+  if (disabled[0] === undefined) return [];
+  const setting = [`${target.mount}keys/${name}/config`, `min_decryption_version=${disabled[0].number}`];
+  const command = baoCommand('write', target.namespace, setting);
+  return [`The live key does not allow ${describeVersions(disabled)} now. To allow that: ${command}`];
+}
+
+function undoCommand({ namespace, mount }: Target, name: string): string {
+  return baoCommand('write -f', namespace, [`${mount}keys/${name}/soft-delete-restore`]);
+}
+
+function describeKey({ type = 'unknown type', versions }: StoredKey): string {
+  const latest = describeTime(versions.at(-1)?.created ?? 0);
+  return `${type}, ${describeVersions(versions)}, ${versions.length > 1 ? 'last rotated' : 'created'} ${latest}`;
+}
+
+/** Such as `version 3`, or `versions 1 to 2 and 5`. */
+function describeVersions(versions: readonly KeyVersion[]): string {
+  const runs = Map.groupBy(versions, ({ number }, index) => number - index).values();
+  const ranges = Array.from(runs, (run) =>
+    [...new Set([run[0], run.at(-1)])].map((version) => version?.number).join(' to '),
+  );
+  return `${versions.length > 1 ? 'versions' : 'version'} ${ranges.join(' and ')}`;
+}
+
+function describeTime(seconds: number): string {
+  return formatTime(new Date(seconds * 1_000));
+}

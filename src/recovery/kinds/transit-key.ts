@@ -1,0 +1,120 @@
+import * as z from 'zod';
+import { UnreadableEntry, type MountStorage, type Values } from '../../archive/opened-backup.ts';
+import { parseJson } from '../../base/json.ts';
+import type { Words } from '../../base/words.ts';
+import { healthSchema, type Health } from '../../openbao/node.ts';
+import { isRefusedFor, Refused, ServerFailure } from '../../openbao/refusal.ts';
+import { ignoreForbidden } from '../live/permissions.ts';
+import type { Kind, Target } from './kind.ts';
+import { requestLive } from './requests.ts';
+import { compareKey } from './transit-compare.ts';
+import { entriesSchema, fieldsOf, parseKey, restorable, type Entries } from './transit-stored.ts';
+
+const POLICY = 'policy/';
+/** `restore` takes other names too, but such a key can be neither used nor deleted. */
+const NAMES = /^\w([\w.-]*\w)?$/;
+
+/** The keys of a transit engine. They come back through its endpoint `restore`, which refuses a name that exists. */
+export const transitKey: Kind<Entries> = {
+  noun: ['transit key', 'transit keys'],
+  types: ['transit'],
+  folder: 'keys/',
+  names: NAMES,
+  schema: entriesSchema,
+  hasPrivateKeys: true,
+  limits:
+    'Versions of a transit key that were made after the backup are not back, and a rotation gives their numbers to other versions.',
+  list: async ({ storage }) => {
+    const keys = new Map<string, Values>();
+    for (const entry of storage.keys.filter((each) => each.startsWith(POLICY))) {
+      const name = entry.slice(POLICY.length);
+      // The engine makes `import/wrapping-key` for itself, and no endpoint takes it back.
+      if (!name.includes('/')) keys.set(name, fieldsOf(await textOf(storage, entry)) ?? { damaged: true });
+    }
+    return keys;
+  },
+  read: async ({ storage }, name) => {
+    if (!NAMES.test(name)) throw new UnreadableEntry('no endpoint for keys accepts its name');
+    const entries = {
+      policy: await textOf(storage, POLICY + name),
+      archive: await textOf(storage, `archive/${name}`),
+    };
+    parseKey(entries);
+    return entries;
+  },
+  rights: ({ name }) => [['update', `restore/${name}`]],
+  compare: (target, { name, content }) => compareKey(target, name, parseKey(content)),
+  write: async (target, { name, content }) => {
+    const backup = restorable(content, (await productOf(target)) ?? parseKey(content).product);
+    await requestLive(target, 'POST', `restore/${name}`, { backup }).catch(explainRefusal);
+  },
+};
+
+const configSchema = z.object({ disable_upsert: z.boolean() });
+
+/** `config/keys`, unless it is the default. It keeps `encrypt` from creating a key in the place of one that is not back yet. */
+export const transitConfig: Kind<z.output<typeof configSchema>> = {
+  noun: ['transit setting', 'transit settings'],
+  types: ['transit'],
+  folder: 'config/',
+  names: /^keys$/,
+  isEngineSetting: true,
+  schema: configSchema,
+  list: async ({ storage }) => {
+    const config = configSchema.safeParse(parseJson(await textOf(storage, 'config/keys'))).data;
+    return new Map(config?.disable_upsert ? [['keys', config]] : []);
+  },
+  read: () => Promise.resolve({ disable_upsert: true }),
+  rights: () => [['update', 'config/keys']],
+  compare: async (target, { content }) => {
+    const found = configSchema.parse(await requestLive(target, 'GET', 'config/keys'));
+    if (found.disable_upsert === content.disable_upsert) return { state: 'same' };
+    const details = ['disable_upsert: false now, true in the backup'];
+    // In an engine that has keys, the default may be a choice that applications rely on.
+    const isEmpty = await requestLive(target, 'LIST', 'keys/').then((data) => !data, ignoreForbidden);
+    return isEmpty ? { state: 'missing', details } : { state: 'changed', found, details };
+  },
+  write: async (target, { content }) => {
+    await requestLive(target, 'POST', 'config/keys', content);
+  },
+};
+
+/** Empty if the entry is missing or damaged. */
+async function textOf(storage: MountStorage, key: string): Promise<string> {
+  try {
+    return (await storage.read(key))?.toString() ?? '';
+  } catch (error) {
+    if (error instanceof UnreadableEntry) return '';
+    throw error;
+  }
+}
+
+/** Undefined behind a proxy that does not pass this path on. */
+async function productOf({ live: { node, signal } }: Target): Promise<Health['product'] | undefined> {
+  const health = await node
+    .request('GET', 'sys/health', { query: { standbyok: 'true' }, signal })
+    .catch(() => undefined);
+  return healthSchema.safeParse(health).data?.product;
+}
+
+/** A server quotes the part of a key that it cannot parse, and a proxy may quote the whole request. So their text is never shown. */
+function explainRefusal(error: unknown): never {
+  if (!(error instanceof Refused)) throw error;
+  const { code, server, request, httpStatus, reason } = error;
+  const [problem, hint] = explanationOf(error);
+  throw new ServerFailure(code, server, `${request}: ${problem}`, { hint, httpStatus, reason });
+}
+
+function explanationOf(error: Refused): [problem: string, hint: Words | undefined] {
+  if (isRefusedFor(error, 'key-exists'))
+    return ['a key of this name was created meanwhile, and it stays', 'Run the command again.'];
+  if (isRefusedFor(error, 'string-too-long') || error.httpStatus === 413)
+    return [
+      'the key has more versions than fit into one request',
+      'Raise max_json_string_value_length (Vault) or max_request_size in the listener, or the limit of a proxy.',
+    ];
+  return [
+    `${String(error.httpStatus)} (the reason is not shown: it can contain key material)`,
+    error.hintWords ?? "The server's log or its audit log has the reason.",
+  ];
+}
