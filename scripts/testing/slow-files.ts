@@ -61,6 +61,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/executor/memory.test.ts': 1,
   'integration/sandbox/own-files.test.ts': 7,
   'integration/recover/to.test.ts': 4,
+  'integration/recover/transit.test.ts': 4,
   'integration/executor/removed-server.test.ts': 2,
   'integration/sandbox/unloadable.test.ts': 6,
   'integration/openbao/environments.test.ts': 3,
