@@ -45,3 +45,33 @@ test(
   },
   TIMEOUT,
 );
+
+test(
+  'DRILL-20: a deleted transit key comes back, and decrypts what it had encrypted',
+  async () => {
+    const plaintext = btoa('a card number');
+    await call('POST', 'sys/mounts/transit', { type: 'transit' });
+    await call('POST', 'transit/keys/payments', {});
+    const { ciphertext } = await call('POST', 'transit/encrypt/payments', { plaintext });
+    await call('POST', 'transit/keys/payments/rotate', {});
+    await call('POST', 'transit/keys/payments/config', { deletion_allowed: true });
+    await plugin('backup --wait');
+    await call('DELETE', 'transit/keys/payments');
+    expect(await plugin('browse transit/keys/')).toMatch(/payments +transit key/);
+
+    const output = await drill(terminal(), 'A transit key is deleted', {
+      verify: async () =>
+        expect(await call('POST', 'transit/decrypt/payments', { ciphertext })).toEqual({ plaintext }),
+    });
+    expect(await call('GET', 'transit/keys/payments')).toMatchObject({
+      latest_version: 2,
+      exportable: false,
+    });
+    // A stored key has this field, and 32 bytes in base64.
+    expect(output).not.toMatch(/hmac_key|[A-Za-z0-9+/]{43}=/);
+    expect(await space().kubectl('get', 'events,jobs,pods', '--output=json')).not.toMatch(
+      /hmac_key|payments/,
+    );
+  },
+  TIMEOUT,
+);
