@@ -302,12 +302,12 @@ test('RECOVER-2: nothing is written over another engine, or to one that has move
   await call('DELETE', 'sys/mounts/taken/below');
   const token = await tokenWith('no-mounts', { 'taken/*': ['read', 'list', 'create'] });
   expect(await refusal({ token })).toContain('your token may not enable it');
-  const atPrompt = () => call('POST', 'sys/mounts/taken', { type: 'transit' }).then(() => 'yes');
-  expect(await refusal({ atPrompt })).toContain('taken/ of type transit');
+  const atPrompt = () => call('POST', 'sys/mounts/taken', { type: 'totp' }).then(() => 'yes');
+  expect(await refusal({ atPrompt })).toContain('taken/ of type totp');
   expect(writes).toEqual([]);
 
   expect((await recover('taken', await backUp('taken'))).output).toMatch(
-    /of type transit.*restore a whole backup/,
+    /of type totp.*restore a whole backup/,
   );
 });
 
