@@ -18,6 +18,7 @@ export function asTheApiShows(backup: OpenedBackup, server: Health): OpenedBacku
     namespaceState: backup.namespaceState.bind(backup),
     mounts: backup.mounts.bind(backup),
     policies: backup.policies.bind(backup),
+    policySettings: backup.policySettings.bind(backup),
     list: backup.list.bind(backup),
     has: backup.has.bind(backup),
     readPlain: backup.readPlain.bind(backup),

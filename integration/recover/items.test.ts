@@ -122,3 +122,22 @@ test('the policies of a namespace that is gone go nowhere else, unless --to says
   });
   expect(await commentAt(`${ACL}web`)).toBe('of the team');
 });
+
+test('a policy that grants access for a time does not come back for longer', async () => {
+  const policy = textOf('for a time');
+  await server().write(`${ACL}timed/long`, { policy, ttl: '1h', cas_required: true, cas: -1 });
+  await server().write(`${ACL}timed/short`, { policy, ttl: '6s' });
+  const { expiration } = (await read(`${ACL}timed/long`)) ?? {};
+  const { plugin } = await backUp(server(), folder());
+  await remove(`${ACL}timed/long`);
+  await until('a policy has expired', async () => (await read(`${ACL}timed/short`)) === undefined);
+
+  expect(await plugin(`${ACL}timed/`, { recursive: true })).toMatchObject({
+    exit: 0,
+    report: { written: 1 },
+  });
+  const back = await read(`${ACL}timed/long`);
+  expect(back).toMatchObject({ policy, cas_required: true });
+  expect(Date.parse(String(back?.expiration))).toBe(Date.parse(String(expiration)));
+  expect(await read(`${ACL}timed/short`)).toBeUndefined();
+});

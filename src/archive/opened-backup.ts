@@ -1,5 +1,6 @@
 /** A backup whose contents can be read. Names and fields are those of OpenBao's API, however the backup was opened. */
 import type { RecoveredVersion, SecretLocation } from '../api/recovered.ts';
+import type { PolicySettings } from '../api/policy-settings.ts';
 import { Failure } from '../base/failure.ts';
 
 /** A secrets engine or an auth method, as `sys/mounts` and `sys/auth` have it. */
@@ -69,6 +70,8 @@ export interface OpenedBackup extends MountTables {
   readonly time: Date;
   /** The texts of a namespace's policies by their names, without `root`. */
   policies(namespace: string, kind: 'acl' | 'password'): Promise<Map<string, string>>;
+  /** What an ACL policy has besides its text. */
+  policySettings(namespace: string, name: string): Promise<PolicySettings>;
   /** @param folder its name is empty, or ends in a slash */
   list(folder: SecretLocation): Promise<readonly ListedName[]>;
   /** Whether a secret is listed, which needs none of its values. */

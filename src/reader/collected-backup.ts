@@ -1,3 +1,4 @@
+import type { PolicySettings } from '../api/policy-settings.ts';
 import type { SecretLocation } from '../api/recovered.ts';
 import {
   UnreadableEntry,
@@ -79,10 +80,12 @@ export class CollectedBackup implements OpenedBackup {
 
   /** See {@link OpenedBackup}. */
   policies(namespace: string, kind: 'acl' | 'password'): Promise<Map<string, string>> {
-    return Promise.try(() => {
-      if (!this.#collector.hasPolicies) throw outsideScope('a policy');
-      return this.#storage(namespace).policies(kind, this.time);
-    });
+    return Promise.try(() => this.#withPolicies(namespace).policies(kind, this.time));
+  }
+
+  /** See {@link OpenedBackup}. */
+  policySettings(namespace: string, name: string): Promise<PolicySettings> {
+    return Promise.try(() => this.#withPolicies(namespace).policySettings(name));
   }
 
   /** See {@link OpenedBackup}. */
@@ -151,6 +154,11 @@ export class CollectedBackup implements OpenedBackup {
 
   #storage(namespace: string): NamespaceStorage {
     return this.#collector.storage(namespace === '' ? '' : prefixOf(this.#child(namespace)));
+  }
+
+  #withPolicies(namespace: string): NamespaceStorage {
+    if (!this.#collector.hasPolicies) throw outsideScope('a policy');
+    return this.#storage(namespace);
   }
 
   #child(path: string): ChildNamespace {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { policySettingsIn, type PolicySettings } from '../api/policy-settings.ts';
 import { ROLES } from '../archive/lasting-entries.ts';
 import { parseJson } from '../base/json.ts';
 import { malformedSnapshot, UnknownLayout } from './failures.ts';
@@ -19,7 +20,13 @@ const childSchema = z.object({
   tainted: z.boolean().default(false),
   unlock_key: z.string().default(''),
 });
-const aclPolicySchema = z.object({ Raw: z.string(), Expiration: z.string().optional() });
+const aclPolicySchema = z.object({
+  Raw: z.string(),
+  Expiration: z.string().optional(),
+  CASRequired: z.boolean().optional(),
+  AllowWildcardsInIdentityTemplates: z.boolean().optional(),
+  AllowSlashesInIdentityTemplates: z.boolean().optional(),
+});
 const passwordPolicySchema = z.object({ policy: z.string() });
 
 /** What a namespace stores about one of its children. */
@@ -123,6 +130,19 @@ export class NamespaceStorage {
       if (text !== undefined) policies.set(name, text);
     }
     return policies;
+  }
+
+  /** What an ACL policy has besides its text. */
+  policySettings(name: string): PolicySettings {
+    const key = POLICY_FOLDERS.acl + keyOf(name);
+    const value = this.entries.get(key);
+    const stored = value && this.#parse(key, value, aclPolicySchema, 'a policy');
+    return policySettingsIn({
+      expiration: stored?.Expiration,
+      cas_required: stored?.CASRequired,
+      allow_wildcards_in_identity_templates: stored?.AllowWildcardsInIdentityTemplates,
+      allow_slashes_in_identity_templates: stored?.AllowSlashesInIdentityTemplates,
+    });
   }
 
   /** The roles of an auth method as they are stored, by their keys relative to it. */

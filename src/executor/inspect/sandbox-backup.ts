@@ -1,5 +1,6 @@
 /** A backup that a sandbox has opened, read through OpenBao's API. */
 import * as z from 'zod';
+import { policySettingsIn } from '../../api/policy-settings.ts';
 import { valuesSchema } from '../../api/recovered.ts';
 import {
   UnreadableEntry,
@@ -54,11 +55,15 @@ export function sandboxBackup(
   sandbox: SandboxLogin,
   { clusterId, time }: Pick<OpenedBackup, 'clusterId' | 'time'>,
 ): OpenedBackup {
+  const readApi = async (path: string): Promise<Values | undefined> =>
+    plainSchema.safeParse(await requestSandbox(sandbox, 'GET', path, { exact: true })).data?.data;
   return {
     clusterId,
     time,
     ...sandboxTables(sandbox),
     policies: (namespace, kind) => readPolicies(sandbox, `${namespace}sys/policies/${kind}`),
+    policySettings: async (namespace, name) =>
+      policySettingsIn((await readApi(`${namespace}sys/policies/acl/${name}`)) ?? {}),
     list: (folder) => list(sandbox, folder).catch(asUnreadable(folder)),
     has: (secret) => isListed(sandbox, secret).catch(asUnreadable(secret)),
     config: async ({ namespace, mount }) =>
@@ -69,8 +74,7 @@ export function sandboxBackup(
     readVersion: (secret, version, state) =>
       readVersion(sandbox, secret, version, state).catch(asUnreadable(secret)),
     storage: (namespace, table, path) => readStorage(sandbox, namespace, table, path),
-    readApi: async (path) =>
-      plainSchema.safeParse(await requestSandbox(sandbox, 'GET', path, { exact: true })).data?.data,
+    readApi,
   };
 }
 

@@ -1,47 +1,86 @@
 import { structuredPatch } from 'diff';
 import * as z from 'zod';
+import { policySettingsIn, policySettingsSchema } from '../../api/policy-settings.ts';
 import { UnreadableEntry } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
-import type { Kind } from './kind.ts';
+import type { Comparison, Kind, Source } from './kind.ts';
 import { requestLive } from './requests.ts';
 
-const policySchema = z.object({ policy: z.string() });
+const policySchema = z.object({ policy: z.string(), ...policySettingsSchema.shape });
 /** OpenBao numbers the writes of an ACL policy. Vault does not. */
-const liveSchema = policySchema.extend({ version: z.int().optional(), cas_required: z.boolean().optional() });
+const liveSchema = policySchema.extend({ version: z.int().optional() }).optional();
 
 type Policy = z.output<typeof policySchema>;
 
 function policyKind(type: 'acl' | 'password', noun: Kind['noun']): Kind<Policy> {
   const folder = `policies/${type}/`;
+  /** A folder is read policy by policy, and all texts are decrypted at once. */
+  const bySource = new WeakMap<Source, Promise<Map<string, Policy>>>();
+  const policiesIn = (source: Source): Promise<Map<string, Policy>> => {
+    const policies = bySource.get(source) ?? readPolicies(source, type);
+    bySource.set(source, policies);
+    return policies;
+  };
   return {
     noun,
     types: ['system'],
     folder,
     isLowerCase: type === 'acl',
     schema: policySchema,
-    list: async ({ backup, namespace }) =>
-      new Map(Array.from(await backup.policies(namespace, type), ([name, policy]) => [name, { policy }])),
-    read: async ({ backup, namespace }, name) => {
-      const policy = (await backup.policies(namespace, type)).get(name);
+    list: policiesIn,
+    read: async (source, name) => {
+      const policy = (await policiesIn(source)).get(name);
       if (policy === undefined) throw new UnreadableEntry('the backup does not have a policy that it lists');
-      return { policy };
+      return policy;
     },
     rights: ({ name }) => [['update', folder + name]],
-    compare: async (target, { name, content }) => {
-      const found = liveSchema
-        .optional()
-        .parse(await requestLive(target, 'GET', folder + name).catch(ifMissing));
-      if (found === undefined) return { state: 'missing' };
-      if (found.policy === content.policy) return { state: 'same' };
-      return { state: 'changed', found, details: describeDifference(found.policy, content.policy) };
-    },
+    compare: async (target, { name, content }) =>
+      comparePolicy(
+        liveSchema.parse(await requestLive(target, 'GET', folder + name).catch(ifMissing)),
+        content,
+      ),
     write: async (target, { name, content }, { found }) => {
-      const { version, cas_required } = liveSchema.optional().parse(found) ?? {};
+      const live = liveSchema.parse(found);
       // With -1, OpenBao writes only a policy that does not exist. Vault ignores both fields.
-      const guard = type === 'acl' && { cas: found === undefined ? -1 : version, cas_required };
-      await requestLive(target, 'POST', folder + name, { ...content, ...guard });
+      const guard = {
+        cas: live === undefined ? -1 : live.version,
+        cas_required: live?.cas_required ?? content.cas_required,
+      };
+      await requestLive(target, 'POST', folder + name, { ...content, ...(type === 'acl' && guard) });
     },
   };
+}
+
+async function readPolicies(
+  { backup, namespace }: Source,
+  type: 'acl' | 'password',
+): Promise<Map<string, Policy>> {
+  const policies = new Map<string, Policy>();
+  for (const [name, policy] of await backup.policies(namespace, type))
+    policies.set(name, { policy, ...(type === 'acl' && (await backup.policySettings(namespace, name))) });
+  return policies;
+}
+
+/** The settings that decide what a policy grants. Whether its writes need check-and-set does not. */
+const GRANTING = [
+  'expiration',
+  'allow_wildcards_in_identity_templates',
+  'allow_slashes_in_identity_templates',
+] as const;
+
+function comparePolicy(found: Policy | undefined, backup: Policy): Comparison {
+  // The server would refuse it too.
+  if (Date.parse(backup.expiration ?? '') <= Date.now())
+    return { state: 'kept', details: [`the policy of the backup has expired at ${backup.expiration}`] };
+  if (found === undefined) return { state: 'missing' };
+  const now = policySettingsIn(found);
+  const details = [
+    ...describeDifference(found.policy, backup.policy),
+    ...GRANTING.filter((field) => now[field] !== backup[field]).map(
+      (field) => `${field}: ${now[field] ?? 'not set'} now, ${backup[field] ?? 'not set'} in the backup`,
+    ),
+  ];
+  return details.length === 0 ? { state: 'same' } : { state: 'changed', found, details };
 }
 
 /** For `catch`: a server responds with an error for a password policy that it does not have. */

@@ -51,6 +51,7 @@ function opened({ versions = '', damage, mount = 'kv/', created = 1e6 }: State):
     namespaceState: () => Promise.resolve('open'),
     mounts: () => Promise.resolve([[mount, { type: 'kv', uuid: 'kv-0', options: { version: '2' } }]]),
     policies: () => Promise.resolve(new Map()),
+    policySettings: unreadable,
     list: () => Promise.resolve([]),
     has: () => Promise.resolve(all.length > 0),
     config: () => Promise.resolve({}),
