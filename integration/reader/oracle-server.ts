@@ -51,6 +51,8 @@ export class OracleServer implements AsyncDisposable {
     const { program, seal } = kind;
     const config = {
       initialize: undefined,
+      // As in a sandbox, which reads the entries of other engines through it.
+      raw_storage_endpoint: true,
       ...(seal === 'shamir' && { seal: undefined }),
       ...(program === 'bao' && AUDIT),
     };
