@@ -22,7 +22,7 @@ const comparedSchema = z.object({
   clusters: z.object({ from: z.string(), to: z.string() }).optional(),
   parts: z.record(z.enum(PARTS), differenceSchema),
   moreParts: z.partialRecord(z.enum(MORE_PARTS), differenceSchema).optional().catch(undefined),
-  /** By the plural of a kind of item, and under {@link OTHER_ENGINES}. Absent from reports of older executors. */
+  /** By the plural of a kind of item, and under {@link OTHER_ENGINES}, if any differ. Absent from reports of older executors. */
   items: z.record(z.string(), differenceSchema).optional(),
   /** The UUID of each secrets engine by its path, in the backups that have it. Absent from reports of older executors. */
   engineIds: z

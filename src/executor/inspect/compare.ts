@@ -211,19 +211,16 @@ function compareItems(
   isCompared: (name: string) => boolean,
 ): Compared['items'] {
   const none = new Map<string, string>();
-  const categories = [...KINDS.map(({ noun }) => noun[1]), OTHER_ENGINES].filter(
-    (each) => older.items.has(each) || newer.items.has(each),
-  );
-  return Object.fromEntries(
-    categories.map((category) => {
-      const difference = differenceOf(
-        older.items.get(category) ?? none,
-        newer.items.get(category) ?? none,
-        isCompared,
-      );
-      return [category, category === OTHER_ENGINES ? { ...difference, added: [], removed: [] } : difference];
-    }),
-  );
+  const differences = [...KINDS.map(({ noun }) => noun[1]), OTHER_ENGINES].map((category) => {
+    const all = differenceOf(
+      older.items.get(category) ?? none,
+      newer.items.get(category) ?? none,
+      isCompared,
+    );
+    return [category, category === OTHER_ENGINES ? { ...all, added: [], removed: [] } : all] as const;
+  });
+  // The reader leaves out unchanged items, so an empty category would depend on how the backups were opened.
+  return Object.fromEntries(differences.filter(([, names]) => Object.values(names).flat().length > 0));
 }
 
 function differenceOf(
