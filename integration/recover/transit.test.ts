@@ -216,6 +216,31 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
     expect(await engine.write('decrypt/app', { ciphertext })).toEqual({ plaintext: 'bmV3' });
   });
 
+  test('TRANSIT-1: if the latest backups have a key that was made again, the one with the lost key is named', async () => {
+    const engine = await TransitEngine.enable(server(), 'hidden');
+    await engine.create('app');
+    const lost = engine.made.get('app');
+    const backups = await backedUp(server());
+    await engine.delete('app');
+    await backups.add();
+    await sleep(1_000);
+    await engine.write('encrypt/app', { plaintext: 'bmV3' });
+    await engine.create('new');
+    await backups.add();
+
+    expect(await backups.run('recover hidden/keys/new --yes')).toMatchObject({ exit: 0 });
+    expect(await backups.run('recover hidden/ --recursive --yes')).toMatchObject(
+      ends(25, /1 made again since an older backup: keys\/app/),
+    );
+    const refused = await backups.plugin('hidden/keys/app', {});
+    expect(refused).toMatchObject(ends(25, /an older backup has an earlier one of the same name/));
+    const [, backup] = /add --backup=(\S+)/.exec(refused.output) ?? [];
+    expect(await backups.plugin('hidden/keys/app', { backup, to: 'hidden/keys/lost' })).toMatchObject({
+      exit: 0,
+    });
+    await engine.expectToAccept('lost', lost);
+  });
+
   test('TRANSIT-1: a live key is the same only if it is proven to have all versions of the backup', async () => {
     const engine = await TransitEngine.enable(server(), 'drift');
     const backups = await backedUp(server());

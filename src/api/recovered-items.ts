@@ -33,6 +33,8 @@ export const itemsSchema = z.object({
   unreadable: z.array(nameSchema.extend({ reason: z.string() })).readonly(),
   /** Older backups with further items of the folder, by their paths in the mount. */
   older: z.array(olderBackupSchema).readonly(),
+  /** Older backups with the paths at which they have another item, which was created earlier. */
+  recreated: z.array(olderBackupSchema).readonly(),
   /** Keys of the older backups that were not read for more. */
   unread: z.array(z.string()).readonly(),
 });

@@ -28,12 +28,8 @@ export function nameOfItem(item: ListedItem): ItemName {
   return { kind: item.kind.noun[0], path: pathOf(item) };
 }
 
-/** The items below a path of a mount. */
-export async function itemsBelow(backup: OpenedBackup, { mount, rest }: InMount): Promise<ListedItem[]> {
-  return (await listItems(backup, mount)).filter((item) => isBelow(pathOf(item), rest));
-}
-
-function isBelow(path: string, folder: string): boolean {
+/** Whether a path in a mount is in a folder. @param folder without a trailing slash; empty for the whole mount */
+export function isBelow(path: string, folder: string): boolean {
   return folder === '' || path.startsWith(`${folder}/`);
 }
 

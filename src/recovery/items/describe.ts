@@ -109,6 +109,10 @@ export function warningsAboutItems(found: RecoveredItems, maySee: MaySee): strin
     const which = rolledBackTo === undefined ? 'an older backup' : 'a backup that a restore has discarded';
     return `${which} has ${names.length} more${listNames(names, maySee)}. To recover from it, use --backup=${shellWord(backup)}`;
   });
+  const recreated = found.recreated.map(
+    ({ backup, names }) =>
+      `${names.length} made again since an older backup${listNames(names, maySee)}. For what had that name before, use --backup=${shellWord(backup)} and --to`,
+  );
   const unread = found.unread.length === 0 ? [] : [describeUnread(found.unread)];
-  return [...warningsAboutBackup(found), ...older, ...unread];
+  return [...warningsAboutBackup(found), ...older, ...recreated, ...unread];
 }

@@ -34,6 +34,8 @@ export interface ItemsReport extends Pick<
   readonly engineAction?: Destination['action'];
   /** Older backups, with the number of further items in each. */
   readonly older: readonly { readonly backup: string; readonly count: number }[];
+  /** Older backups, with the number of items in each that have been made again under the same name. */
+  readonly recreated: ItemsReport['older'];
   /** What does not come back with the written items. */
   readonly limits?: readonly string[];
   readonly items: readonly ReportedItem[];
@@ -58,7 +60,8 @@ export interface Planned {
 /** The part of a report that the search decides. */
 export function reportOfSearch(found: RecoveredItems, maySee: MaySee): Omit<ItemsReport, 'written' | 'left'> {
   const { path, backup, made, damaged, moved, rolledBackTo, unread, namespace, mount } = found;
-  const older = found.older.map((each) => ({ backup: each.backup, count: each.names.length }));
+  const counted = (backups: RecoveredItems['older']): ItemsReport['older'] =>
+    backups.map((each) => ({ backup: each.backup, count: each.names.length }));
   const items = found.unreadable
     .filter((item) => maySee(item.path))
     .map(({ kind, path: below, reason }): ReportedItem => {
@@ -70,7 +73,18 @@ export function reportOfSearch(found: RecoveredItems, maySee: MaySee): Omit<Item
         details: [reason],
       };
     });
-  return { path, backup, made, damaged, moved, rolledBackTo, unread, older, items };
+  return {
+    path,
+    backup,
+    made,
+    damaged,
+    moved,
+    rolledBackTo,
+    unread,
+    older: counted(found.older),
+    recreated: counted(found.recreated),
+    items,
+  };
 }
 
 /** The report after some writes of a plan. */
@@ -172,7 +186,7 @@ export function unreadableFailure({ path, unreadable }: RecoveredItems, maySee: 
 }
 
 /** A run that wrote nothing must not pass for a recovery if the user's item, or another backup, differs. */
-function nothingWritten({ found: { path, older }, plan }: Planned): Failure | undefined {
+function nothingWritten({ found: { path, older, recreated }, plan }: Planned): Failure | undefined {
   if (!path.endsWith('/') && plan[0]?.state === 'changed') {
     return new Failure(
       'object-exists',
@@ -182,8 +196,10 @@ function nothingWritten({ found: { path, older }, plan }: Planned): Failure | un
       },
     );
   }
-  if (older[0] === undefined) return undefined;
-  return new Failure('object-missing', `${path}: nothing was written, and an older backup has more`, {
-    hint: `If you miss something, add --backup=${shellWord(older[0].backup)}`,
+  const [other] = [...older, ...recreated];
+  if (other === undefined) return undefined;
+  const what = older.length > 0 ? 'more' : 'an earlier one of the same name';
+  return new Failure('object-missing', `${path}: nothing was written, and an older backup has ${what}`, {
+    hint: `If you miss something, add --backup=${shellWord(other.backup)}`,
   });
 }

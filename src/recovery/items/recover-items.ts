@@ -83,7 +83,7 @@ function requireSameCluster({ isSame, isOther }: ServerIdentity, { otherCluster 
 function describeResult({ plan }: Planned, { written }: ItemWrites): string {
   if (written.size > 0) return `${countItems([...written])} written`;
   const isSame = plan.length > 0 && plan.every(({ state }) => state === 'same');
-  // A backup that was made after a mistake has the wrong policy, or the key that an application has made since.
+  // A backup that was made after a mistake has the wrong policy too.
   const earlier =
     '. OpenBao has all of this backup already. For an earlier state, add --before or --backup: the command changes shows which backup has it.';
   return `nothing was written${isSame ? earlier : ''}`;

@@ -94,6 +94,8 @@ export interface Kind<Content = unknown> {
   list(source: Source): Promise<Map<string, Values>>;
   /** @throws {UnreadableEntry} with the reason if this item cannot come back */
   read(source: Source, name: string): Promise<Content>;
+  /** When an item was created, in milliseconds since 1970, if a new one of the same name would hide it in later backups. */
+  createdAt?(content: Content): number | undefined;
   /** What a token needs to compare and write an item, besides `read` on its path. */
   rights(item: Item<Content>, state: LiveState): readonly Right[];
   /** Changes nothing. It is called for the plan, and again right before `write`. */

@@ -42,6 +42,11 @@ export const transitKey: Kind<Entries> = {
     parseKey(entries);
     return entries;
   },
+  createdAt: (content) => {
+    // After a trim, the oldest version is not the first.
+    const first = parseKey(content).versions.find(({ number }) => number === 1);
+    return first && first.created * 1_000;
+  },
   rights: ({ name }) => [['update', `restore/${name}`]],
   compare: (target, { name, content }) => compareKey(target, name, parseKey(content)),
   write: async (target, { name, content }) => {

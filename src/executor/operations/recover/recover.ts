@@ -10,10 +10,11 @@ import { readFolder } from '../../inspect/read-folder.ts';
 import { readItems, type ItemsInBackup } from '../../inspect/read-items.ts';
 import type { Rollback } from './discarded.ts';
 import { findEarlier, findVersion, versionIn } from './earlier.ts';
-import { findMoreItems, withSandboxItems } from './items.ts';
 import { enginesIn } from './manifests.ts';
 import { closedIn, missOf, withoutValues } from './miss.ts';
 import { findMore, hasOtherPath } from './older.ts';
+import { findOlderItems } from './older-items.ts';
+import { withSandboxItems } from './sandbox-items.ts';
 import { BackupSearch, unlessInterrupted, type Hit, type SearchInput } from './search.ts';
 
 type SecretHit = Hit<SecretInBackup>;
@@ -38,7 +39,7 @@ async function itemsOf(search: BackupSearch<object>, hit: Hit<ItemsInBackup>): P
   const { place, within, engineSettings } = hit.found;
   const origin = await newerBackups(search, hit, { ...place, name: within.rest });
   const contents = await withSandboxItems(search, hit);
-  const more = await findMoreItems(search, hit, contents);
+  const more = await findOlderItems(search, hit, contents);
   return {
     ...place,
     ...origin,

@@ -1,0 +1,101 @@
+/** What older backups have besides the items that are recovered: further ones in a folder, and earlier ones of the same name. */
+import type { RecoveredItems } from '../../../api/recovered-items.ts';
+import type { OlderBackup } from '../../../api/recovered.ts';
+import type { OpenedBackup } from '../../../archive/opened-backup.ts';
+import { kindOf } from '../../../recovery/items/kind-of.ts';
+import { isNamed, listItems, pathOf } from '../../inspect/items.ts';
+import { findMount } from '../../inspect/locate.ts';
+import { isBelow, readContents, type ItemContents, type ItemsInBackup } from '../../inspect/read-items.ts';
+import { chooseToCheck } from './manifests.ts';
+import { unlessInterrupted, type Backup, type BackupSearch, type Hit } from './search.ts';
+
+type Place = ItemsInBackup['place'];
+
+/** What one backup has at a path, by paths in the mount. */
+interface Glance {
+  readonly paths: readonly string[];
+  readonly created: ReadonlyMap<string, number>;
+}
+
+/** A server stores the time of creation in whole seconds. */
+const SECOND = 1_000;
+
+/** Reads the backups that follow `hit`. The first one that has an item counts. For one item, only those from before its creation matter. */
+export async function findOlderItems(
+  search: BackupSearch<object>,
+  { backup: chosen, found: { place } }: Hit<ItemsInBackup>,
+  { items, unreadable }: ItemContents,
+): Promise<Pick<RecoveredItems, 'older' | 'recreated' | 'unread'>> {
+  const isFolder = place.path.endsWith('/');
+  const seen = new Set([...items, ...unreadable].map(({ path }) => path));
+  const created = creationTimes(place, items);
+  const madeSince = ({ manifest }: Backup): Set<string> =>
+    new Set(
+      [...created].filter(([, time]) => manifest.started.getTime() < time + SECOND).map(([path]) => path),
+    );
+  const rest = search.after(chosen).filter((backup) => isFolder || madeSince(backup).size > 0);
+  const unread = new Set(rest);
+  const [older, recreated]: [OlderBackup[], OlderBackup[]] = [[], []];
+  for (const backup of chooseToCheck(search.backups, rest, place.mountId)) {
+    const look = (opened: OpenedBackup): Promise<Glance | undefined> =>
+      glance(opened, place, madeSince(backup));
+    const { found } =
+      (await search.readWith(look, backup, 'looking for more in').catch(unlessInterrupted)) ?? {};
+    if (found === undefined) continue;
+    unread.delete(backup);
+    const more = found.paths.filter((path) => !seen.has(path));
+    const earlier = [...found.created]
+      .filter(([path, time]) => time !== created.get(path))
+      .map(([path]) => path);
+    for (const path of more) seen.add(path);
+    for (const path of earlier) created.delete(path);
+    older.push(...withNames(backup, more));
+    recreated.push(...withNames(backup, earlier));
+    if (!isFolder && created.size === 0) return { older, recreated, unread: [] };
+  }
+  return { older, recreated, unread: Array.from(unread, ({ manifest }) => manifest.key) };
+}
+
+function withNames(
+  { manifest: { key, started }, rollback }: Backup,
+  names: readonly string[],
+): OlderBackup[] {
+  return names.length === 0
+    ? []
+    : [{ backup: key, made: started.toISOString(), names, rolledBackTo: rollback?.key }];
+}
+
+/**
+ * @param dated the items whose times of creation are wanted
+ * @returns undefined if the namespace is sealed or locked
+ */
+async function glance(
+  backup: OpenedBackup,
+  place: Place,
+  dated: ReadonlySet<string>,
+): Promise<Glance | undefined> {
+  const isFolder = place.path.endsWith('/');
+  const within = await findMount(backup, isFolder ? place.path.slice(0, -1) : place.path);
+  if ('closed' in within) return undefined;
+  if (!('mount' in within) || within.mount.type !== place.type) return { paths: [], created: new Map() };
+  const listed = (await listItems(backup, within.mount)).filter(
+    (item) =>
+      item.kind.expires !== true &&
+      (isFolder ? isBelow(pathOf(item), within.rest) : isNamed(item, within.rest)),
+  );
+  const { items } = await readContents(
+    backup,
+    within,
+    listed.filter((item) => dated.has(pathOf(item))),
+  );
+  return { paths: listed.map(pathOf), created: creationTimes(place, items) };
+}
+
+function creationTimes(place: Place, items: ItemContents['items']): Map<string, number> {
+  return new Map(
+    items.flatMap((item) => {
+      const time = kindOf(place, item)?.createdAt?.(item.content);
+      return time === undefined ? [] : [[item.path, time] as const];
+    }),
+  );
+}
