@@ -1,0 +1,97 @@
+/** What the roles of all mounts share. Their stored form is not the API's, so only a sandbox gives a body that can be written. */
+import { isDeepStrictEqual } from 'node:util';
+import { ROLES } from '../../archive/lasting-entries.ts';
+import { UnreadableEntry, type Values } from '../../archive/opened-backup.ts';
+import { Failure } from '../../base/failure.ts';
+import { isRecord, parseExactJson } from '../../base/json.ts';
+import type { Comparison, Source } from './kind.ts';
+
+/** The names that a server accepts. Below a role are other endpoints, which a name with a slash would reach. */
+export const ROLE_NAME = /^\w([\w.-]*\w)?$/;
+
+/** Whether a value is null or the zero of its type. Servers return null or an empty list for the same setting. */
+export function isEmpty(value: unknown): boolean {
+  return typeof value === 'object' && value !== null ? Object.keys(value).length === 0 : !value;
+}
+
+/** The fields that are set. Without the others, a field that a newer server adds is no change. */
+export function withoutEmpty(fields: Values): Values {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => !isEmpty(value)));
+}
+
+/**
+ * The stored roles of a mount, for `Kind.list`. A damaged one is listed too, so that it does not look deleted.
+ * @param fieldsOf gives a stored role the names of the API, and leaves out what differs in a recovered role
+ */
+export async function listRoles(
+  { storage }: Source,
+  fieldsOf: (stored: Values) => Values,
+): Promise<Map<string, Values>> {
+  const roles = new Map<string, Values>();
+  for (const key of storage.keys.filter((each) => each.startsWith(ROLES))) {
+    const bytes = await storage.read(key).catch((error: unknown) => {
+      if (error instanceof UnreadableEntry) return undefined;
+      throw error;
+    });
+    const stored = parseExactJson(bytes?.toString() ?? '');
+    roles.set(key.slice(ROLES.length), isRecord(stored) ? withoutEmpty(fieldsOf(stored)) : { damaged: true });
+  }
+  return roles;
+}
+
+/**
+ * Reads a role, or a part of it, from the API of the sandbox.
+ * @param path relative to the mount
+ * @throws {UnreadableEntry} if the sandbox does not return it
+ */
+export async function readRole({ backup, namespace, mount }: Source, path: string): Promise<Values> {
+  if (backup.readApi === undefined) throw new Failure('internal', 'a role was read without a sandbox');
+  const body = await backup.readApi(namespace + mount + path).catch((error: unknown) => {
+    if (error instanceof Failure && ['server-failed', 'config'].includes(error.code)) return undefined;
+    throw error;
+  });
+  if (body === undefined)
+    throw new UnreadableEntry('the backup lists it, but the sandbox does not return it');
+  return body;
+}
+
+/** The sorted names of the fields in which two bodies differ. An absent field equals an empty one. */
+export function differingFields(one: Values, other: Values): string[] {
+  const [first, second] = [withoutEmpty(one), withoutEmpty(other)];
+  return Object.keys({ ...first, ...second })
+    .filter((field) => !isDeepStrictEqual(first[field], second[field]))
+    .sort();
+}
+
+/**
+ * Holds the body of a role in a backup against that of the live server.
+ * @param live undefined if it has no such role
+ * @param secret the fields whose values are not shown
+ */
+export function compareRole(
+  live: Values | undefined,
+  backup: Values,
+  secret: readonly string[] = [],
+): Comparison {
+  if (live === undefined) return { state: 'missing' };
+  const show = (value: unknown): string =>
+    value === undefined || value === null ? 'not set' : JSON.stringify(value);
+  const details = differingFields(live, backup).map((field) =>
+    secret.includes(field)
+      ? `${field}: differs (not shown)`
+      : `${field}: ${show(live[field])} now, ${show(backup[field])} in the backup`,
+  );
+  return details.length === 0 ? { state: 'same' } : { state: 'changed', found: live, details };
+}
+
+/**
+ * Checks a role that was read back after its write. A server ignores fields that it does not know.
+ * @throws {Failure} `server-failed` with the names of the fields that differ
+ */
+export function requireWritten(live: Values | undefined, written: Values): void {
+  const fields = differingFields(live ?? {}, written);
+  if (fields.length === 0) return;
+  throw new Failure('server-failed', `it was written, but differs from the backup in ${fields.join(', ')}`, {
+    hint: 'The server may be another product or version than that of the backup. Check the role before it is used.',
+  });
+}
