@@ -225,13 +225,13 @@ async function itemLists(
 ): Promise<NameList[]> {
   const items = await listItems(backup, mount);
   return kinds.map((kind) => {
-    const list = mount.namespace + mount.mount + kind.folder;
+    const prefix = mount.namespace + mount.mount;
     const names = items
       .filter((item) => item.kind === kind && `${kind.folder}${item.name}/`.startsWith(folder))
       .map(({ name }) => name);
     return {
-      request: { list },
-      entries: names.sort().map((name) => ({ path: list + name, kind: kind.noun[0] })),
+      request: { list: prefix + (kind.listedAt ?? kind.folder) },
+      entries: names.sort().map((name) => ({ path: prefix + kind.folder + name, kind: kind.noun[0] })),
     };
   });
 }

@@ -105,7 +105,9 @@ export function reportOfPlan(
     left: plan.filter(({ willWrite }) => willWrite).length - written.size,
     ...(destination.to !== undefined && { to: destination.to }),
     engineAction: destination.action,
-    limits: [...new Set([...written].flatMap(({ kind }) => kind.limits ?? []))],
+    limits: [
+      ...new Set([...written].flatMap((item) => item.kind.limitsOf?.(item) ?? item.kind.limits ?? [])),
+    ],
     items: [...items, ...unreadable],
   };
 }

@@ -49,12 +49,16 @@ export async function recoverItems(
   if (doubt !== undefined) return { report: reportOfPlan(planned, new Set()), failure: doubt };
   await requireConsent(wanted, server, flags, terminal);
   const writes = await writeItems(session.live, destination, wanted, log);
-  const report = reportOfPlan(planned, writes.written);
-  log(`\n${destination.to ?? found.path}: ${describeResult(planned, writes)}`);
+  const done = { ...planned, plan: plan.map((item) => (writes.kept.has(item) ? asKept(item) : item)) };
+  const report = reportOfPlan(done, writes.written);
+  log(`\n${destination.to ?? found.path}: ${describeResult(done, writes)}`);
   for (const limit of report.limits ?? []) log(note(limit));
-  for (const line of [...leftovers(planned, writes), ...warningsAboutItems(found, maySee)])
-    log(warning(line));
-  return { report, failure: failureAfter(planned, writes) };
+  for (const line of [...leftovers(done, writes), ...warningsAboutItems(found, maySee)]) log(warning(line));
+  return { report, failure: failureAfter(done, writes) };
+}
+
+function asKept(item: PlannedItem): PlannedItem {
+  return { ...item, state: 'kept', willWrite: false };
 }
 
 async function requireConsent(

@@ -10,6 +10,8 @@ import { ABSENT, pathIn, type PlannedItem } from './plan.ts';
 export interface ItemWrites {
   /** The items that the live server has now. */
   readonly written: Set<PlannedItem>;
+  /** Those that turned out to need no write. The plan for an engine that is gone cannot know them. */
+  readonly kept: Set<PlannedItem>;
   readonly failed: Map<PlannedItem, Failure>;
   /** Why the remaining writes were not tried. */
   stopped?: Failure;
@@ -22,13 +24,13 @@ export async function writeItems(
   wanted: readonly PlannedItem[],
   log: (line: string) => void,
 ): Promise<ItemWrites> {
-  const target: Target = { live, namespace: destination.namespace, mount: destination.mount };
-  const writes: ItemWrites = { written: new Set(), failed: new Map() };
+  const target: Target = { live, namespace: destination.namespace, mount: destination.mount, log };
+  const writes: ItemWrites = { written: new Set(), kept: new Set(), failed: new Map() };
   const progress = progressOf(wanted.length, log);
   const write = async (item: PlannedItem): Promise<void> => {
     try {
-      await writeItem(target, item);
-      progress(writes.written.add(item).size);
+      if ((await writeItem(target, item)) === 'kept') writes.kept.add(item);
+      else progress(writes.written.add(item).size);
     } catch (error) {
       const failure = asFailure(error);
       if (!isOfOneWrite(failure)) throw failure;
@@ -37,7 +39,12 @@ export async function writeItems(
   };
   try {
     if (wanted.length > 0) await enableEngine(live, destination);
-    for (const item of wanted) await write(item);
+    for (const [kind, items] of Map.groupBy(wanted, (item) => item.kind)) {
+      const writeAll = async (): Promise<void> => {
+        for (const item of items) await write(item);
+      };
+      await (kind.around?.(target, items.length, writeAll) ?? writeAll());
+    }
   } catch (error) {
     writes.stopped = asFailure(error);
   }
@@ -45,9 +52,10 @@ export async function writeItems(
 }
 
 /** Replaces only what the plan has shown. An earlier write of the run may have brought the item, or a part of it. */
-async function writeItem(target: Target, item: PlannedItem): Promise<void> {
+async function writeItem(target: Target, item: PlannedItem): Promise<'written' | 'kept'> {
   const now = await item.kind.compare(target, item);
-  if (now.state === 'same' || now.state === 'kept') return;
+  if (now.state === 'kept') return 'kept';
+  if (now.state === 'same') return 'written';
   const isAsPlanned = now.state === item.state && isSameJson(now.found, item.comparison?.found);
   if (!ABSENT.has(now.state) && !isAsPlanned) {
     throw new Failure('config', `${pathIn(target, item)}: was changed in the meantime`, {
@@ -55,4 +63,5 @@ async function writeItem(target: Target, item: PlannedItem): Promise<void> {
     });
   }
   await item.kind.write(target, item, now);
+  return 'written';
 }

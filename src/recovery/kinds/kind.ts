@@ -24,6 +24,8 @@ export interface Source extends Place {
 /** A mount of the live server. */
 export interface Target extends Place {
   readonly live: LiveServer;
+  /** For a write that takes long. */
+  readonly log?: (line: string) => void;
 }
 
 /** One item with all that is needed to write it. */
@@ -68,6 +70,8 @@ export interface Kind<Content = unknown> {
   readonly types: readonly string[];
   /** The API path of an item is that of its mount, this folder, and its name. */
   readonly folder: string;
+  /** The folder at which the API lists such items, if that is another. */
+  readonly listedAt?: string;
   /** The names that `--to` may give. The default is any without a slash. */
   readonly names?: RegExp;
   /** Whether a server turns a name into lower case. */
@@ -96,10 +100,17 @@ export interface Kind<Content = unknown> {
   read(source: Source, name: string): Promise<Content>;
   /** When an item was created, in milliseconds since 1970, if a new one of the same name would hide it in later backups. */
   createdAt?(content: Content): number | undefined;
+  /** As {@link limits}, for what holds only for some items. */
+  limitsOf?(item: Item<Content>): string | undefined;
   /** What a token needs to compare and write an item, besides `read` on its path. */
   rights(item: Item<Content>, state: LiveState): readonly Right[];
   /** Changes nothing. It is called for the plan, and again right before `write`. */
   compare(target: Target, item: Item<Content>): Promise<Comparison>;
+  /**
+   * Prepares the server for many writes of this kind, and cleans up after them.
+   * @param writeAll rejects only if the run stops
+   */
+  around?(target: Target, count: number, writeAll: () => Promise<void>): Promise<void>;
   /** Writes an item that is `missing`, `incomplete` or `changed`. A run may be killed between any two requests. */
   write(target: Target, item: Item<Content>, comparison: Comparison): Promise<void>;
 }

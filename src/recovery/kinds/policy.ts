@@ -2,9 +2,8 @@ import { structuredPatch } from 'diff';
 import * as z from 'zod';
 import { policySettingsIn, policySettingsSchema } from '../../api/policy-settings.ts';
 import { UnreadableEntry } from '../../archive/opened-backup.ts';
-import { Failure } from '../../base/failure.ts';
 import type { Comparison, Kind, Source } from './kind.ts';
-import { requestLive } from './requests.ts';
+import { ifMissing, requestLive } from './requests.ts';
 
 const policySchema = z.object({ policy: z.string(), ...policySettingsSchema.shape });
 /** OpenBao numbers the writes of an ACL policy. Vault does not. */
@@ -81,12 +80,6 @@ function comparePolicy(found: Policy | undefined, backup: Policy): Comparison {
     ),
   ];
   return details.length === 0 ? { state: 'same' } : { state: 'changed', found, details };
-}
-
-/** For `catch`: a server responds with an error for a password policy that it does not have. */
-function ifMissing(error: unknown): undefined {
-  if (error instanceof Failure && error.httpStatus === 404) return undefined;
-  throw error;
 }
 
 /** The lines that a write removes (-) and adds (+), with their neighbours. */

@@ -1,9 +1,12 @@
 import * as z from 'zod';
 import { valuesSchema } from '../../api/recovered.ts';
 import type { Values } from '../../archive/opened-backup.ts';
+import { Failure } from '../../base/failure.ts';
 import type { Target } from './kind.ts';
 
 const responseSchema = z.object({ data: valuesSchema });
+/** Enough for a CRL with a million entries. */
+const MAX_BYTES = 64 * 2 ** 20;
 
 /**
  * Sends a request to a mount of the live server.
@@ -16,6 +19,13 @@ export async function requestLive(
   path: string,
   body?: object,
 ): Promise<Values | undefined> {
-  const response = await node.request(method, namespace + mount + path, { token, signal, body, exact: true });
+  const options = { token, signal, body, exact: true, maxBytes: MAX_BYTES };
+  const response = await node.request(method, namespace + mount + path, options);
   return responseSchema.safeParse(response).data?.data;
+}
+
+/** For `catch`: a server responds with an error for a password policy that it does not have, and for an endpoint that it lacks. */
+export function ifMissing(error: unknown): undefined {
+  if (error instanceof Failure && error.httpStatus === 404) return undefined;
+  throw error;
 }
