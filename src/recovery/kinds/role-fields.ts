@@ -26,15 +26,19 @@ export function withoutEmpty(fields: Values): Values {
 export async function listRoles(
   { storage }: Source,
   fieldsOf: (stored: Values) => Values,
+  folder = ROLES,
 ): Promise<Map<string, Values>> {
   const roles = new Map<string, Values>();
-  for (const key of storage.keys.filter((each) => each.startsWith(ROLES))) {
+  for (const key of storage.keys.filter((each) => each.startsWith(folder))) {
     const bytes = await storage.read(key).catch((error: unknown) => {
       if (error instanceof UnreadableEntry) return undefined;
       throw error;
     });
     const stored = parseExactJson(bytes?.toString() ?? '');
-    roles.set(key.slice(ROLES.length), isRecord(stored) ? withoutEmpty(fieldsOf(stored)) : { damaged: true });
+    roles.set(
+      key.slice(folder.length),
+      isRecord(stored) ? withoutEmpty(fieldsOf(stored)) : { damaged: true },
+    );
   }
   return roles;
 }

@@ -1,0 +1,124 @@
+/** Which issuer is the default. An engine that has one keeps it, although an import can change it. */
+import * as z from 'zod';
+import { Failure } from '../../../base/failure.ts';
+import type { Kind, Target } from '../kind.ts';
+import { requestLive } from '../requests.ts';
+import {
+  issuerWith,
+  liveDefault,
+  liveIssuers,
+  liveKeys,
+  requireIssuer,
+  uninterrupted,
+  type LiveIssuer,
+} from './live-ca.ts';
+import { PART_OF_CA } from './part-of-ca.ts';
+import { labelOf, requireIntact, storedCa, type StoredCa } from './stored-ca.ts';
+import { subjectKeyIdOf } from './x509.ts';
+
+const schema = z.object({ certificate: z.string(), followsLatest: z.boolean() });
+
+/** What the backup says about the default, for the kinds whose import can change it. */
+export const defaultsSchema = z.object({ hasDefault: z.boolean(), followsLatest: z.boolean() });
+
+type Defaults = z.output<typeof defaultsSchema>;
+
+/** See {@link defaultsSchema}. */
+export function defaultsOf({ defaultIssuer, followsLatest }: StoredCa): Defaults {
+  return { hasDefault: defaultIssuer !== undefined, followsLatest };
+}
+
+/** The default of an engine. It is written first, since a server makes the first issuer that has a key its default. */
+export const defaultIssuer: Kind<z.output<typeof schema>> = {
+  ...PART_OF_CA,
+  noun: ['default issuer', 'default issuers'],
+  folder: 'issuer/',
+  listedAt: 'issuers/',
+  schema,
+  list: async ({ storage }) => {
+    const { defaultIssuer: issuer, followsLatest } = await storedCa(storage);
+    if (issuer === undefined) return new Map();
+    return new Map([['default', { default: labelOf(issuer), default_follows_latest_issuer: followsLatest }]]);
+  },
+  read: async ({ storage }) => {
+    const { defaultIssuer: issuer, followsLatest } = await storedCa(storage);
+    return { certificate: requireIntact(issuer).certificate, followsLatest };
+  },
+  compare: async (target, { content }) => {
+    const live = await liveDefault(target);
+    if (live.default === '') return { state: 'missing' };
+    const isSame = issuerWith(await liveIssuers(target), content.certificate)?.issuer_id === live.default;
+    const details = isSame ? [] : ['The engine has another default issuer now, and keeps it.'];
+    if (content.followsLatest && !live.default_follows_latest_issuer)
+      return {
+        state: 'incomplete',
+        details: [...details, 'default_follows_latest_issuer is turned on again.'],
+      };
+    return { state: isSame ? 'same' : 'kept', details };
+  },
+  write: async (target, { content: { certificate, followsLatest } }) => {
+    const live = await liveDefault(target);
+    const id = live.default === '' ? (await importCertificate(target, certificate)).issuer_id : live.default;
+    await setDefault(target, id, followsLatest || live.default_follows_latest_issuer);
+  },
+};
+
+/**
+ * For the import of a key, or of an issuer whose key is there.
+ * @throws {Failure} `config` if that could make another issuer the default than that of the backup
+ */
+export async function requireDefault(target: Target, { hasDefault }: Defaults): Promise<void> {
+  if (hasDefault && (await liveDefault(target)).default === '')
+    throw new Failure('config', 'the default issuer has to come back first');
+}
+
+/**
+ * Imports a certificate that the engine lacks, and leaves the default as it is.
+ * @throws {Failure} `config` if that is not certain
+ */
+export async function importIssuer(
+  target: Target,
+  certificate: string,
+  defaults: Defaults,
+): Promise<LiveIssuer> {
+  await requireDefault(target, defaults);
+  const live = await liveDefault(target);
+  // The default follows only an issuer that has a key when it is imported.
+  const wouldFollow =
+    live.default !== '' && live.default_follows_latest_issuer && (await hasKey(target, certificate));
+  if (!wouldFollow) return importCertificate(target, certificate);
+  // After a killed run, only a backup that has the setting turns it on again.
+  if (!defaults.followsLatest) {
+    throw new Failure(
+      'config',
+      'an issuer would become the default, since default_follows_latest_issuer is on',
+      {
+        hint: `Turn that off in ${target.namespace}${target.mount}config/issuers, run the command again, and turn it on.`,
+      },
+    );
+  }
+  await setDefault(target, live.default, false);
+  try {
+    return await importCertificate(target, certificate);
+  } finally {
+    await setDefault(uninterrupted(target), live.default, true);
+  }
+}
+
+async function hasKey(target: Target, certificate: string): Promise<boolean> {
+  const wanted = subjectKeyIdOf(certificate);
+  // A key that the server does not identify may be the one.
+  return (await liveKeys(target)).some(({ subject_key_id: id = wanted }) => id === wanted);
+}
+
+async function importCertificate(target: Target, certificate: string): Promise<LiveIssuer> {
+  await requestLive(target, 'POST', 'issuers/import/cert', { pem_bundle: certificate });
+  return requireIssuer(await liveIssuers(target), certificate);
+}
+
+async function setDefault(target: Target, id: string, followsLatest: boolean): Promise<void> {
+  await requestLive(target, 'POST', 'config/issuers', {
+    default: id,
+    default_follows_latest_issuer: followsLatest,
+  });
+}

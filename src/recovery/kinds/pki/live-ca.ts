@@ -1,0 +1,79 @@
+/** The issuers and keys of a live PKI engine. They get new IDs when they come back, so they are recognised by their content. */
+import { X509Certificate } from 'node:crypto';
+import * as z from 'zod';
+import type { Values } from '../../../archive/opened-backup.ts';
+import { Failure } from '../../../base/failure.ts';
+import type { Target } from '../kind.ts';
+import { requestLive } from '../requests.ts';
+import { withoutEmpty } from '../role-fields.ts';
+import { certificateSchema } from './x509.ts';
+
+const listSchema = z.object({ keys: z.array(z.string()) }).optional();
+const issuerSchema = z.looseObject({
+  issuer_id: z.string(),
+  issuer_name: z.string(),
+  key_id: z.string(),
+  certificate: certificateSchema,
+  usage: z.string(),
+  manual_chain: z.array(z.string()).nullish(),
+  revoked: z.boolean().default(false),
+});
+const keySchema = z.object({
+  key_id: z.string(),
+  key_name: z.string(),
+  subject_key_id: z.string().optional(),
+});
+const defaultSchema = z.object({
+  default: z.string(),
+  default_follows_latest_issuer: z.boolean().default(false),
+});
+
+/** An issuer, with all fields of the API. */
+export type LiveIssuer = z.output<typeof issuerSchema>;
+
+async function readAll<T>(target: Target, folder: 'issuer' | 'key', schema: z.ZodType<T>): Promise<T[]> {
+  const all: T[] = [];
+  for (const id of listSchema.parse(await requestLive(target, 'LIST', `${folder}s`))?.keys ?? [])
+    all.push(schema.parse(await requestLive(target, 'GET', `${folder}/${id}`)));
+  return all;
+}
+
+/** All issuers of the engine. */
+export function liveIssuers(target: Target): Promise<LiveIssuer[]> {
+  return readAll(target, 'issuer', issuerSchema);
+}
+
+/** All keys of the engine. */
+export function liveKeys(target: Target): Promise<z.output<typeof keySchema>[]> {
+  return readAll(target, 'key', keySchema);
+}
+
+/** The issuer with a certificate. */
+export function issuerWith(issuers: readonly LiveIssuer[], certificate: string): LiveIssuer | undefined {
+  return issuers.find((issuer) => issuer.certificate === certificate);
+}
+
+/** @throws {Failure} `config` if no issuer has the certificate */
+export function requireIssuer(issuers: readonly LiveIssuer[], certificate: string): LiveIssuer {
+  const issuer = issuerWith(issuers, certificate);
+  if (issuer !== undefined) return issuer;
+  const subject = JSON.stringify(new X509Certificate(certificate).subject);
+  throw new Failure('config', `the engine does not have the issuer ${subject}`, {
+    hint: 'Recover the whole engine with --recursive.',
+  });
+}
+
+/** Changes some fields of an issuer. A write resets each field that it does not have, and refuses an empty name. */
+export async function updateIssuer(target: Target, live: LiveIssuer, changes: Values): Promise<void> {
+  await requestLive(target, 'POST', `issuer/${live.issuer_id}`, withoutEmpty({ ...live, ...changes }));
+}
+
+/** The engine's `config/issuers`. Without a default issuer, `default` is empty. */
+export async function liveDefault(target: Target): Promise<z.output<typeof defaultSchema>> {
+  return defaultSchema.parse(await requestLive(target, 'GET', 'config/issuers'));
+}
+
+/** For a request that puts a setting back, which Ctrl-C must not stop. */
+export function uninterrupted(target: Target): Target {
+  return { ...target, live: { ...target.live, signal: new AbortController().signal } };
+}

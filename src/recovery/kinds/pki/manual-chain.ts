@@ -1,0 +1,60 @@
+import * as z from 'zod';
+import type { MountStorage, Values } from '../../../archive/opened-backup.ts';
+import type { Kind } from '../kind.ts';
+import { issuerWith, liveIssuers, requireIssuer, updateIssuer } from './live-ca.ts';
+import { PART_OF_CA } from './part-of-ca.ts';
+import {
+  compareReferring,
+  referringSchema,
+  withCertificates,
+  withLabels,
+  withLiveIds,
+} from './references.ts';
+import { labelOf, requireIntact, storedCa } from './stored-ca.ts';
+
+const schema = referringSchema.extend({ certificate: z.string() });
+
+/** The `manual_chain` of an issuer. It is written after the keys, since Vault tests a chain by signing with it. */
+export const manualChain: Kind<z.output<typeof schema>> = {
+  ...PART_OF_CA,
+  noun: ['manual chain', 'manual chains'],
+  folder: 'issuer/',
+  listedAt: 'issuers/',
+  schema,
+  list: async ({ storage }) => {
+    const ca = await storedCa(storage);
+    return new Map(
+      Array.from(await chainsIn(storage), ([name, { fields }]) => [name, withLabels(ca, fields)]),
+    );
+  },
+  read: async ({ storage }, name) => {
+    const { certificate, fields } = requireIntact((await chainsIn(storage)).get(name));
+    return { certificate, ...withCertificates(await storedCa(storage), fields) };
+  },
+  compare: async (target, { content }) => {
+    const chain = issuerWith(await liveIssuers(target), content.certificate)?.manual_chain ?? [];
+    return chain.length === 0
+      ? { state: 'missing' }
+      : compareReferring(target, { manual_chain: chain }, content);
+  },
+  write: async (target, { content }) => {
+    const live = requireIssuer(await liveIssuers(target), content.certificate);
+    await updateIssuer(target, live, await withLiveIds(target, content));
+  },
+};
+
+async function chainsIn(
+  storage: MountStorage,
+): Promise<Map<string, { certificate: string; fields: Values }>> {
+  const { byId } = await storedCa(storage);
+  return new Map(
+    [...byId.values()].flatMap((issuer) => {
+      // A chain keeps the ID of an issuer that was deleted, but no write accepts it.
+      const fields = { manual_chain: issuer.manualChain.filter((id) => byId.has(id)) };
+      const name = `${labelOf(issuer)}/manual_chain`;
+      return fields.manual_chain.length === 0
+        ? []
+        : [[name, { certificate: issuer.certificate, fields }] as const];
+    }),
+  );
+}

@@ -1,0 +1,92 @@
+import { X509Certificate } from 'node:crypto';
+import * as z from 'zod';
+import { Failure } from '../../../base/failure.ts';
+import { Refused } from '../../../openbao/refusal.ts';
+import type { Kind, Target } from '../kind.ts';
+import { requestLive } from '../requests.ts';
+import { issuerWith, liveIssuers, requireIssuer } from './live-ca.ts';
+import { PART_OF_CA } from './part-of-ca.ts';
+import { withoutRebuilds } from './rebuilds.ts';
+import { storedSetting } from './setting.ts';
+import { requireIntact } from './stored-ca.ts';
+import { findRevocations, storedRevocations } from './stored-revocations.ts';
+import { isSignedBy } from './x509.ts';
+
+const schema = z.object({
+  certificate: z.string(),
+  /** Until when it has to be on a CRL. Absent if the engine revokes expired certificates too. */
+  until: z.number().optional(),
+  /** Whether the backup has the issuer that signed it. */
+  hasSigner: z.boolean(),
+  /** Present if it is an issuer of the backup. */
+  issuer: z.object({ isRevoked: z.boolean() }).optional(),
+});
+
+/** So many revocations may each rebuild the CRL. */
+const FEW = 20;
+
+/** The revoked certificates of an engine, by serial number. */
+export const revocation: Kind<z.output<typeof schema>> = {
+  ...PART_OF_CA,
+  noun: ['revocation', 'revocations'],
+  folder: 'cert/',
+  listedAt: 'certs/revoked/',
+  schema,
+  expires: true,
+  limits: "The revocations have today's time, not their original one.",
+  list: async ({ storage }) =>
+    new Map(Array.from((await findRevocations(storage)).keys(), (serial) => [serial, { revoked: true }])),
+  read: async ({ storage }, serial) => {
+    const { certificate, expires, signers, issuer } = requireIntact(
+      (await storedRevocations(storage)).get(serial),
+    );
+    const keepsExpired = (await storedSetting(storage, 'crl'))?.['allow_expired_cert_revocation'] === true;
+    return {
+      certificate,
+      until: keepsExpired ? undefined : expires,
+      hasSigner: signers.length > 0,
+      issuer: issuer && { isRevoked: issuer.isRevoked },
+    };
+  },
+  compare: async (target, { name, content: { certificate, until = Infinity, hasSigner, issuer } }) => {
+    if (issuer?.isRevoked)
+      return { state: issuerWith(await liveIssuers(target), certificate)?.revoked ? 'same' : 'missing' };
+    if (Number((await requestLive(target, 'GET', `cert/${name}`))?.['revocation_time']) > 0)
+      return { state: 'same' };
+    // A server does not revoke an expired certificate, and no client accepts one.
+    if (until < Date.now()) return { state: 'kept' };
+    if (hasSigner || issuer !== undefined || (await hasLiveSigner(target, certificate)))
+      return { state: 'missing' };
+    return {
+      state: 'kept',
+      details: ['Its issuer was deleted before the backup, so there is no CRL for it.'],
+    };
+  },
+  around: (target, count, writeAll) =>
+    count > FEW ? withoutRebuilds(target, { needsDelta: false }, writeAll) : writeAll(),
+  write: async (target, { name, content: { certificate, until, issuer } }) => {
+    if (issuer !== undefined) return revokeIssuer(target, certificate);
+    const response = await requestLive(target, 'POST', 'revoke', { certificate });
+    // For an expired certificate, the response has only a warning.
+    if (response !== undefined || until !== undefined) return;
+    throw new Failure('config', `the certificate ${name} has expired, and the engine does not revoke it`, {
+      hint: 'The backup has allow_expired_cert_revocation in config/crl. To get that setting back, add --overwrite.',
+    });
+  },
+};
+
+async function hasLiveSigner(target: Target, certificate: string): Promise<boolean> {
+  const parsed = new X509Certificate(certificate);
+  return (await liveIssuers(target)).some((issuer) =>
+    isSignedBy(parsed, new X509Certificate(issuer.certificate)),
+  );
+}
+
+async function revokeIssuer(target: Target, certificate: string): Promise<void> {
+  const { issuer_id: id } = requireIssuer(await liveIssuers(target), certificate);
+  // An issuer without a key gets on its parent's CRL only if the engine lists its certificate as issued. This request is refused, but does that.
+  await requestLive(target, 'POST', 'revoke', { certificate }).catch((error: unknown) => {
+    if (!(error instanceof Refused && error.httpStatus === 400)) throw error;
+  });
+  await requestLive(target, 'POST', `issuer/${id}/revoke`, {});
+}

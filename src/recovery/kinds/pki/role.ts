@@ -1,0 +1,110 @@
+import type { Values } from '../../../archive/opened-backup.ts';
+import type { Kind, Target } from '../kind.ts';
+import { ifMissing, requestLive } from '../requests.ts';
+import { listRoles, readRole, requireWritten, ROLE_NAME } from '../role-fields.ts';
+import { liveDefault, liveIssuers } from './live-ca.ts';
+import {
+  compareReferring,
+  referringSchema,
+  withCertificates,
+  withLabels,
+  withLiveIds,
+  type Referring,
+} from './references.ts';
+import { storedCa } from './stored-ca.ts';
+
+/** No write sets these fields of a response, and they have no effect. */
+const READ_ONLY = new Set(['name', 'allow_token_displayname', 'max_path_length']);
+
+/** The defaults of fields that only one product or version has. Left out, they make no difference between two servers. */
+const UNSHARED_DEFAULTS = new Map([
+  ['not_after_bound', 'permit'],
+  ['not_before_bound', 'permit'],
+  ['serial_number_source', 'json-csr'],
+]);
+
+/** The API's names of stored fields, where they differ by more than the ending `_list`. */
+const RENAMED = new Map([
+  ['ttl_duration', 'ttl'],
+  ['max_ttl_duration', 'max_ttl'],
+  ['extended_key_usage_list', 'ext_key_usage'],
+  ['issuer', 'issuer_ref'],
+  ['validation_program', 'cel_program'],
+]);
+
+function writable(fields: Values): Values {
+  const entries = Object.entries(fields).filter(
+    ([field, value]) => !READ_ONLY.has(field) && UNSHARED_DEFAULTS.get(field) !== value,
+  );
+  // A server takes null for its default, which is not empty for key_usage.
+  return Object.fromEntries(entries.map(([field, value]) => [field, value ?? []]));
+}
+
+function withApiNames(stored: Values): Values {
+  // Older forms of some fields are stored too, as empty strings under the API's names.
+  const entries = Object.entries(stored).filter(([, value]) => value !== '');
+  return Object.fromEntries(
+    entries.map(([field, value]) => [RENAMED.get(field) ?? field.replace(/_list$/, ''), value]),
+  );
+}
+
+/** A server shows the default of `signature_bits` as 0 or as 256, depending on the issuer. */
+function isDefaultBits({ signature_bits: bits }: Values): boolean {
+  return bits === 0 || bits === 256;
+}
+
+function withBitsOf(role: Values, other: Values): Values {
+  return { ...role, signature_bits: other['signature_bits'] };
+}
+
+async function hasIssuerOf(target: Target, { issuer_ref: reference }: Values): Promise<boolean> {
+  if (reference === 'default') return (await liveDefault(target)).default !== '';
+  return (await liveIssuers(target)).some(
+    ({ issuer_id: id, issuer_name: name }) => reference === id || reference === name,
+  );
+}
+
+function roleKind(noun: Kind['noun'], folder: string, storedIn: string): Kind<Referring> {
+  const readLive = async (target: Target, name: string, wanted: Values): Promise<Values | undefined> => {
+    const role = await requestLive(target, 'GET', folder + name).catch(ifMissing);
+    return role && writable(isDefaultBits(role) && isDefaultBits(wanted) ? withBitsOf(role, wanted) : role);
+  };
+  return {
+    noun,
+    types: ['pki'],
+    folder,
+    names: ROLE_NAME,
+    schema: referringSchema,
+    needsSandbox: true,
+    list: async (source) => {
+      const ca = await storedCa(source.storage);
+      const fieldsOf = (stored: Values): Values =>
+        withLabels(
+          ca,
+          writable(withApiNames(isDefaultBits(stored) ? { ...stored, signature_bits: 0 } : stored)),
+        );
+      return listRoles(source, fieldsOf, storedIn);
+    },
+    read: async (source, name) =>
+      withCertificates(await storedCa(source.storage), writable(await readRole(source, folder + name))),
+    rights: ({ name }) => [['update', folder + name]],
+    compare: async (target, { name, content }) => {
+      const live = await readLive(target, name, content.fields);
+      if (live === undefined) return { state: 'missing' };
+      // While the issuer of a role is missing, Vault shows the default whatever is stored.
+      const isHidden =
+        isDefaultBits(live) && !isDefaultBits(content.fields) && !(await hasIssuerOf(target, live));
+      return compareReferring(target, isHidden ? withBitsOf(live, content.fields) : live, content);
+    },
+    write: async (target, { name, content }) => {
+      const body = await withLiveIds(target, content);
+      await requestLive(target, 'POST', folder + name, body);
+      requireWritten(await readLive(target, name, body), body);
+    },
+  };
+}
+
+/** The roles by which an engine issues certificates. */
+export const pkiRole = roleKind(['PKI role', 'PKI roles'], 'roles/', 'role/');
+/** Roles that are programs in CEL. Only OpenBao has them. */
+export const celRole = roleKind(['CEL role', 'CEL roles'], 'cel/roles/', 'cel/role/');

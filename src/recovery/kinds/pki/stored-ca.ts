@@ -1,0 +1,220 @@
+/** The issuers and keys of a PKI engine in a backup. */
+import * as z from 'zod';
+import { UnreadableEntry, type MountStorage, type Values } from '../../../archive/opened-backup.ts';
+import { parseJson } from '../../../base/json.ts';
+import { certificateSchema, subjectKeyIdOf } from './x509.ts';
+
+/** An issuer. */
+export interface StoredIssuer {
+  readonly id: string;
+  /** Empty if it has none. */
+  readonly name: string;
+  readonly certificate: string;
+  /** Empty without a key. */
+  readonly keyId: string;
+  readonly isRevoked: boolean;
+  readonly signsCrls: boolean;
+  /** What can be changed besides its name and its chain, as the API has it. */
+  readonly settings: Values;
+  /** The IDs of its issuers. */
+  readonly manualChain: readonly string[];
+}
+
+/** A private key. */
+export interface StoredKey {
+  readonly id: string;
+  /** Empty if it has none. */
+  readonly name: string;
+  /** Absent if it is held outside the server. */
+  readonly material?: { readonly privateKey: string; readonly subjectKeyId: string };
+}
+
+/** Issuers and keys are listed by {@link labelOf}. One that is damaged is undefined, and listed by its ID. */
+export interface StoredCa {
+  readonly issuers: ReadonlyMap<string, StoredIssuer | undefined>;
+  /** The default key is the first. */
+  readonly keys: ReadonlyMap<string, StoredKey | undefined>;
+  /** The issuers that are not damaged. */
+  readonly byId: ReadonlyMap<string, StoredIssuer>;
+  readonly defaultIssuer: StoredIssuer | undefined;
+  readonly followsLatest: boolean;
+}
+
+/** The names of the bits of `usage`, from the second bit on. */
+const USAGES = ['issuing-certificates', 'crl-signing', 'ocsp-signing'];
+/** Only Vault has the last one. */
+const NOT_AFTER_BEHAVIORS = ['err', 'truncate', 'permit', 'always_enforce_err'];
+/** By the numbers of Go's `x509.SignatureAlgorithm`. */
+const ALGORITHMS: Readonly<Record<number, string>> = {
+  4: 'SHA256WithRSA',
+  5: 'SHA384WithRSA',
+  6: 'SHA512WithRSA',
+  10: 'ECDSAWithSHA256',
+  11: 'ECDSAWithSHA384',
+  12: 'ECDSAWithSHA512',
+  13: 'SHA256WithRSAPSS',
+  14: 'SHA384WithRSAPSS',
+  15: 'SHA512WithRSAPSS',
+  16: 'Ed25519',
+};
+
+const listSchema = z
+  .array(z.string())
+  .nullish()
+  .transform((list) => list ?? []);
+
+const issuerSchema = z
+  .object({
+    id: z.string(),
+    name: z.string().default(''),
+    key_id: z.string().default(''),
+    certificate: certificateSchema,
+    manual_chain: listSchema,
+    not_after_behavior: z.int().default(0),
+    usage: z.int(),
+    revocation_signature_algorithm: z.int().default(0),
+    revoked: z.boolean().default(false),
+    aia_uris: z
+      .object({
+        issuing_certificates: listSchema,
+        crl_distribution_points: listSchema,
+        delta_crl_distribution_points: listSchema,
+        ocsp_servers: listSchema,
+        enable_templating: z.boolean().default(false),
+      })
+      .prefault({}),
+  })
+  .transform(
+    ({ id, name, certificate, aia_uris: { enable_templating, ...urls }, ...stored }): StoredIssuer => {
+      const usage = USAGES.filter((_name, index) => (stored.usage & (2 << index)) !== 0);
+      const settings = {
+        usage: [...usage, 'read-only'].sort().join(','),
+        leaf_not_after_behavior: NOT_AFTER_BEHAVIORS[stored.not_after_behavior] ?? 'err',
+        revocation_signature_algorithm: ALGORITHMS[stored.revocation_signature_algorithm] ?? '',
+        enable_aia_url_templating: enable_templating,
+        ...urls,
+      };
+      const signsCrls = usage.includes('crl-signing');
+      const { key_id: keyId, revoked: isRevoked, manual_chain: manualChain } = stored;
+      return { id, name, certificate, keyId, isRevoked, signsCrls, settings, manualChain };
+    },
+  );
+
+const keySchema = z
+  .object({
+    id: z.string(),
+    name: z.string().default(''),
+    private_key_type: z.string(),
+    private_key: z.string(),
+  })
+  .transform(({ id, name, private_key_type: type, private_key: privateKey }): StoredKey | undefined => {
+    if (type === 'ManagedPrivateKey') return { id, name };
+    const subjectKeyId = subjectKeyIdOf(privateKey);
+    return subjectKeyId === undefined ? undefined : { id, name, material: { privateKey, subjectKeyId } };
+  });
+
+const defaultSchema = z.object({
+  default: z.string(),
+  default_follows_latest_issuer: z.boolean().default(false),
+});
+const bundleSchema = z.looseObject({
+  certificate: z.string(),
+  private_key: z.string(),
+  ca_chain: listSchema,
+});
+
+/** What a user calls an issuer or a key. One without a name gets its ID as its name when it comes back, so this stays the same. */
+export function labelOf({ id, name }: { readonly id: string; readonly name: string }): string {
+  return name === '' ? id : name;
+}
+
+/** An entry in JSON; undefined if it is absent or damaged. */
+export async function readEntry<T>(
+  storage: MountStorage,
+  key: string,
+  schema: z.ZodType<T>,
+): Promise<T | undefined> {
+  const bytes = await storage.read(key).catch((error: unknown) => {
+    if (error instanceof UnreadableEntry) return undefined;
+    throw error;
+  });
+  return schema.safeParse(parseJson(bytes?.toString() ?? '')).data;
+}
+
+/** @throws {UnreadableEntry} for an entry that is listed, but could not be read */
+export function requireIntact<T>(entry: T | undefined): T {
+  if (entry === undefined) throw new UnreadableEntry('its entry in the backup is damaged');
+  return entry;
+}
+
+/** Reads each storage only once. Otherwise each of thousands of revocations would read all issuers. */
+export function oncePerStorage<T>(read: (storage: MountStorage) => T): (storage: MountStorage) => T {
+  const results = new WeakMap<MountStorage, T>();
+  return (storage) => {
+    const result = results.get(storage) ?? read(storage);
+    results.set(storage, result);
+    return result;
+  };
+}
+
+/** Reads the issuers and keys of an engine. */
+export const storedCa = oncePerStorage(async (storage): Promise<StoredCa> => {
+  // The migration leaves the bundle in place, even after its issuer was deleted.
+  const isLegacy =
+    storage.keys.includes('config/ca_bundle') && !storage.keys.includes('config/legacyMigrationBundleLog');
+  const { issuers, keys, defaults } = await (isLegacy ? readBundle(storage) : readFolders(storage));
+  const byId = new Map(
+    issuers.flatMap(([id, issuer]) => (issuer === undefined ? [] : [[id, issuer] as const])),
+  );
+  return {
+    issuers: byLabel(issuers),
+    keys: byLabel(keys),
+    byId,
+    defaultIssuer: byId.get(defaults?.default ?? ''),
+    followsLatest: defaults?.default_follows_latest_issuer === true,
+  };
+});
+
+type ById<T> = readonly (readonly [id: string, T | undefined])[];
+
+interface Entries {
+  readonly issuers: ById<StoredIssuer>;
+  readonly keys: ById<StoredKey>;
+  readonly defaults: z.output<typeof defaultSchema> | undefined;
+}
+
+function byLabel<T extends StoredIssuer | StoredKey>(entries: ById<T>): Map<string, T | undefined> {
+  return new Map(entries.map(([id, entry]) => [entry === undefined ? id : labelOf(entry), entry]));
+}
+
+async function readFolders(storage: MountStorage): Promise<Entries> {
+  const readFolder = async <T>(folder: string, schema: z.ZodType<T>): Promise<ById<T>> => {
+    const entries: [string, T | undefined][] = [];
+    for (const key of storage.keys.filter((each) => each.startsWith(folder)))
+      entries.push([key.slice(folder.length), await readEntry(storage, key, schema)]);
+    return entries;
+  };
+  const defaultKey = (await readEntry(storage, 'config/keys', defaultSchema))?.default;
+  const keys = await readFolder('config/key/', keySchema);
+  return {
+    issuers: await readFolder('config/issuer/', issuerSchema),
+    keys: keys.toSorted(([a], [b]) => Number(b === defaultKey) - Number(a === defaultKey)),
+    defaults: await readEntry(storage, 'config/issuers', defaultSchema),
+  };
+}
+
+/** Before Vault 1.11, an engine had one CA in one entry. While its CSR is pending, that has only a key. */
+async function readBundle(storage: MountStorage): Promise<Entries> {
+  const id = 'current';
+  const bundle = await readEntry(storage, 'config/ca_bundle', bundleSchema);
+  if (bundle === undefined) return { issuers: [[id, undefined]], keys: [], defaults: undefined };
+  const hasKey = bundle.private_key !== '';
+  const issuers = [...new Set([bundle.certificate, ...bundle.ca_chain])]
+    .filter((certificate) => certificate !== '')
+    .map((certificate, index) => {
+      const own = index === 0 ? { id, key_id: hasKey ? id : '' } : { id: `parent-${index}` };
+      return [own.id, issuerSchema.safeParse({ ...own, certificate, usage: 0b1110 }).data] as const;
+    });
+  const keys = hasKey ? [[id, keySchema.safeParse({ ...bundle, id }).data] as const] : [];
+  return { issuers, keys, defaults: { default: id, default_follows_latest_issuer: false } };
+}
