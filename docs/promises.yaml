@@ -100,6 +100,7 @@ DRILL-17: When all volumes are lost, restore refuses, and the commands that stat
 DRILL-18: A cluster that came back empty gets its data with the commands that status prints.
 DRILL-19: A deleted policy comes back with one command, and browse and changes show it first.
 DRILL-20: A deleted transit key comes back with one command, and decrypts what it had encrypted.
+DRILL-21: A disabled PKI engine comes back with one command, with its root, its role and its revocation.
 LOGIN-1: Without Kubernetes, each restore ends with an administrator's login and one run of the service. A token for backups that is expired or missing in the restored data is named, and the manual's commands replace it.
 LOGIN-2: With only the recovery or unseal keys, the manual's commands lead to an administrator's login on OpenBao and Vault, show no key or token, and leave no root token.
 LOGIN-3: After an OpenBaoRestore, BackupReady is not True until backups have logged in to the restored data, or the operator has checked their role there.
@@ -165,6 +166,7 @@ RECOVER-8: recover passes over an entry that is damaged or that the API cannot a
 RECOVER-9: recover --to writes KV secrets to the path that it names, leaves the original alone, and replaces another secret only with consent.
 POLICY-1: A deleted policy comes back with its text, and what was written since stays.
 TRANSIT-1: A transit key of any type comes back with all its versions and settings, only into a live server, and never in the place of a live key.
+CA-1: A CA comes back with its keys, roles and revocations, also after a killed run, and never changes the default issuer of an engine that has one.
 ITEM-1: The plugin shows and recovers policies and keys only as far as the token may, and its refusal does not show whether a backup has one.
 ITEM-2: recover never replaces a policy that changes after the plan.
 READ-1: Without a server, a backup shows the namespaces, mounts, audit devices, policies, secrets and versions that OpenBao or Vault had.

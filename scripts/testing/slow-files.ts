@@ -62,6 +62,8 @@ export const SLOW_FILES: SlowFiles = {
   'integration/sandbox/own-files.test.ts': 7,
   'integration/recover/to.test.ts': 4,
   'integration/recover/transit.test.ts': 4,
+  'integration/recover/pki.test.ts': 6,
+  'integration/recover/pki-kinds.test.ts': 3,
   'integration/executor/removed-server.test.ts': 2,
   'integration/sandbox/unloadable.test.ts': 6,
   'integration/openbao/environments.test.ts': 3,

@@ -1,4 +1,6 @@
+import { X509Certificate } from 'node:crypto';
 import { expect, test } from '@jest/globals';
+import { parseCrl } from '../../../src/recovery/kinds/pki/x509.ts';
 import { shared } from '../../servers/shared.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
@@ -72,6 +74,37 @@ test(
     expect(await space().kubectl('get', 'events,jobs,pods', '--output=json')).not.toMatch(
       /hmac_key|payments/,
     );
+  },
+  TIMEOUT,
+);
+
+test(
+  'DRILL-21: a disabled PKI engine comes back with its root, its role and its revocation',
+  async () => {
+    const issue = () => call('POST', 'pki/issue/web', { common_name: 'web.example', ttl: '1h' });
+    await call('POST', 'sys/mounts/pki', { type: 'pki' });
+    const root = await call('POST', 'pki/root/generate/internal', {
+      common_name: 'Root',
+      key_type: 'ec',
+      ttl: '24h',
+    });
+    await call('POST', 'pki/roles/web', { allow_any_name: true, key_type: 'ec' });
+    const { serial_number } = await issue();
+    await call('POST', 'pki/revoke', { serial_number });
+    await plugin('backup --wait');
+    await call('DELETE', 'sys/mounts/pki');
+
+    const output = await drill(terminal(), 'A CA is deleted', {
+      verify: async () => {
+        const { certificate = '' } = await issue();
+        const { publicKey } = new X509Certificate(root.certificate ?? '');
+        expect(new X509Certificate(certificate).verify(publicKey)).toBe(true);
+        const { crl = '' } = await call('GET', 'pki/issuer/default/crl');
+        expect([...parseCrl(crl).serials]).toEqual([serial_number]);
+      },
+    });
+    expect(output).not.toContain('PRIVATE KEY');
+    expect(await space().kubectl('get', 'events,jobs,pods', '--output=json')).not.toContain('PRIVATE KEY');
   },
   TIMEOUT,
 );
