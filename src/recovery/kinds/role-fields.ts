@@ -5,9 +5,7 @@ import { UnreadableEntry, type Values } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { isRecord, parseExactJson } from '../../base/json.ts';
 import type { Comparison, Source } from './kind.ts';
-
-/** The names that a server accepts. Below a role are other endpoints, which a name with a slash would reach. */
-export const ROLE_NAME = /^\w([\w.-]*\w)?$/;
+import { textOf } from './stored-text.ts';
 
 /** Whether a value is null or the zero of its type. Servers return null or an empty list for the same setting. */
 export function isEmpty(value: unknown): boolean {
@@ -30,11 +28,7 @@ export async function listRoles(
 ): Promise<Map<string, Values>> {
   const roles = new Map<string, Values>();
   for (const key of storage.keys.filter((each) => each.startsWith(folder))) {
-    const bytes = await storage.read(key).catch((error: unknown) => {
-      if (error instanceof UnreadableEntry) return undefined;
-      throw error;
-    });
-    const stored = parseExactJson(bytes?.toString() ?? '');
+    const stored = parseExactJson(await textOf(storage, key));
     roles.set(
       key.slice(folder.length),
       isRecord(stored) ? withoutEmpty(fieldsOf(stored)) : { damaged: true },

@@ -1,25 +1,24 @@
 import * as z from 'zod';
-import { UnreadableEntry, type MountStorage, type Values } from '../../archive/opened-backup.ts';
+import { UnreadableEntry, type Values } from '../../archive/opened-backup.ts';
 import { parseJson } from '../../base/json.ts';
-import type { Words } from '../../base/words.ts';
 import { healthSchema, type Health } from '../../openbao/node.ts';
-import { isRefusedFor, Refused, ServerFailure } from '../../openbao/refusal.ts';
+import { isRefusedFor, Refused } from '../../openbao/refusal.ts';
 import { ignoreForbidden } from '../live/permissions.ts';
 import type { Kind, Target } from './kind.ts';
-import { requestLive } from './requests.ts';
+import { hideServerText, PLAIN_NAME, requestLive } from './requests.ts';
+import { textOf } from './stored-text.ts';
 import { compareKey } from './transit-compare.ts';
 import { entriesSchema, fieldsOf, parseKey, restorable, type Entries } from './transit-stored.ts';
 
 const POLICY = 'policy/';
-/** `restore` takes other names too, but such a key can be neither used nor deleted. */
-const NAMES = /^\w([\w.-]*\w)?$/;
 
 /** The keys of a transit engine. They come back through its endpoint `restore`, which refuses a name that exists. */
 export const transitKey: Kind<Entries> = {
   noun: ['transit key', 'transit keys'],
   types: ['transit'],
   folder: 'keys/',
-  names: NAMES,
+  // `restore` takes other names too, but such a key can be neither used nor deleted.
+  names: PLAIN_NAME,
   schema: entriesSchema,
   hasPrivateKeys: true,
   limits:
@@ -34,7 +33,7 @@ export const transitKey: Kind<Entries> = {
     return keys;
   },
   read: async ({ storage }, name) => {
-    if (!NAMES.test(name)) throw new UnreadableEntry('no endpoint for keys accepts its name');
+    if (!PLAIN_NAME.test(name)) throw new UnreadableEntry('no endpoint for keys accepts its name');
     const entries = {
       policy: await textOf(storage, POLICY + name),
       archive: await textOf(storage, `archive/${name}`),
@@ -84,16 +83,6 @@ export const transitConfig: Kind<z.output<typeof configSchema>> = {
   },
 };
 
-/** Empty if the entry is missing or damaged. */
-async function textOf(storage: MountStorage, key: string): Promise<string> {
-  try {
-    return (await storage.read(key))?.toString() ?? '';
-  } catch (error) {
-    if (error instanceof UnreadableEntry) return '';
-    throw error;
-  }
-}
-
 /** Undefined behind a proxy that does not pass this path on. */
 async function productOf({ live: { node, signal } }: Target): Promise<Health['product'] | undefined> {
   const health = await node
@@ -102,24 +91,16 @@ async function productOf({ live: { node, signal } }: Target): Promise<Health['pr
   return healthSchema.safeParse(health).data?.product;
 }
 
-/** A server quotes the part of a key that it cannot parse, and a proxy may quote the whole request. So their text is never shown. */
 function explainRefusal(error: unknown): never {
-  if (!(error instanceof Refused)) throw error;
-  const { code, server, request, httpStatus, reason } = error;
-  const [problem, hint] = explanationOf(error);
-  throw new ServerFailure(code, server, `${request}: ${problem}`, { hint, httpStatus, reason });
-}
-
-function explanationOf(error: Refused): [problem: string, hint: Words | undefined] {
   if (isRefusedFor(error, 'key-exists'))
-    return ['a key of this name was created meanwhile, and it stays', 'Run the command again.'];
-  if (isRefusedFor(error, 'string-too-long') || error.httpStatus === 413)
-    return [
+    hideServerText(error, [
+      'a key of this name was created meanwhile, and it stays',
+      'Run the command again.',
+    ]);
+  if (isRefusedFor(error, 'string-too-long') || (error instanceof Refused && error.httpStatus === 413))
+    hideServerText(error, [
       'the key has more versions than fit into one request',
       'Raise max_json_string_value_length (Vault) or max_request_size in the listener, or the limit of a proxy.',
-    ];
-  return [
-    `${String(error.httpStatus)} (the reason is not shown: it can contain key material)`,
-    error.hintWords ?? "The server's log or its audit log has the reason.",
-  ];
+    ]);
+  hideServerText(error);
 }

@@ -1,8 +1,7 @@
 import * as z from 'zod';
 import { UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
-import { Refused, ServerFailure } from '../../../openbao/refusal.ts';
 import type { Kind } from '../kind.ts';
-import { requestLive } from '../requests.ts';
+import { hideServerText, requestLive } from '../requests.ts';
 import { defaultsOf, defaultsSchema, requireDefault } from './default-issuer.ts';
 import { liveKeys } from './live-ca.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
@@ -51,19 +50,11 @@ export const issuerKey: Kind<z.output<typeof schema>> = {
       pem_bundle: content.privateKey,
       key_name: [name, content.id].find((each) => !used.includes(each)),
     };
-    await requestLive(target, 'POST', 'keys/import', body).catch(withoutServerText);
+    await requestLive(target, 'POST', 'keys/import', body).catch(hideServerText);
   },
 };
 
 function fieldsOf(key: StoredKey | undefined): Values {
   if (key === undefined) return { damaged: true };
   return key.material === undefined ? { managed: true } : { subject_key_id: key.material.subjectKeyId };
-}
-
-/** A server or a proxy may quote the request in its refusal. */
-function withoutServerText(error: unknown): never {
-  if (!(error instanceof Refused)) throw error;
-  const { code, server, request, httpStatus, hint } = error;
-  const problem = `${request}: ${httpStatus} (the reason is not shown: it can contain the key)`;
-  throw new ServerFailure(code, server, problem, { httpStatus, hint });
 }

@@ -50,9 +50,8 @@ export const revocation: Kind<z.output<typeof schema>> = {
   },
   compare: async (target, { name, content: { certificate, until = Infinity, hasSigner, issuer } }) => {
     if (issuer?.isRevoked)
-      return { state: issuerWith(await liveIssuers(target), certificate)?.revoked ? 'same' : 'missing' };
-    if (Number((await requestLive(target, 'GET', `cert/${name}`))?.['revocation_time']) > 0)
-      return { state: 'same' };
+      return { state: (await isRevokedIssuer(target, certificate)) ? 'same' : 'missing' };
+    if (await isRevoked(target, name)) return { state: 'same' };
     // A server does not revoke an expired certificate, and no client accepts one.
     if (until < Date.now()) return { state: 'kept' };
     if (hasSigner || issuer !== undefined || (await hasLiveSigner(target, certificate)))
@@ -74,6 +73,14 @@ export const revocation: Kind<z.output<typeof schema>> = {
     });
   },
 };
+
+async function isRevoked(target: Target, serial: string): Promise<boolean> {
+  return Number((await requestLive(target, 'GET', `cert/${serial}`))?.['revocation_time']) > 0;
+}
+
+async function isRevokedIssuer(target: Target, certificate: string): Promise<boolean> {
+  return issuerWith(await liveIssuers(target), certificate)?.revoked === true;
+}
 
 async function hasLiveSigner(target: Target, certificate: string): Promise<boolean> {
   const parsed = new X509Certificate(certificate);

@@ -1,7 +1,7 @@
 import type { Values } from '../../../archive/opened-backup.ts';
 import type { Kind, Target } from '../kind.ts';
-import { ifMissing, requestLive } from '../requests.ts';
-import { listRoles, readRole, requireWritten, ROLE_NAME } from '../role-fields.ts';
+import { ifMissing, PLAIN_NAME, requestLive } from '../requests.ts';
+import { listRoles, readRole, requireWritten } from '../role-fields.ts';
 import { liveDefault, liveIssuers } from './live-ca.ts';
 import {
   compareReferring,
@@ -73,7 +73,7 @@ function roleKind(noun: Kind['noun'], folder: string, storedIn: string): Kind<Re
     noun,
     types: ['pki'],
     folder,
-    names: ROLE_NAME,
+    names: PLAIN_NAME,
     schema: referringSchema,
     needsSandbox: true,
     list: async (source) => {

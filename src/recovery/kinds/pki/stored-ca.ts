@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { UnreadableEntry, type MountStorage, type Values } from '../../../archive/opened-backup.ts';
 import { parseJson } from '../../../base/json.ts';
+import { textOf } from '../stored-text.ts';
 import { certificateSchema, subjectKeyIdOf } from './x509.ts';
 
 /** An issuer. */
@@ -134,11 +135,7 @@ export async function readEntry<T>(
   key: string,
   schema: z.ZodType<T>,
 ): Promise<T | undefined> {
-  const bytes = await storage.read(key).catch((error: unknown) => {
-    if (error instanceof UnreadableEntry) return undefined;
-    throw error;
-  });
-  return schema.safeParse(parseJson(bytes?.toString() ?? '')).data;
+  return schema.safeParse(parseJson(await textOf(storage, key))).data;
 }
 
 /** @throws {UnreadableEntry} for an entry that is listed, but could not be read */
