@@ -11,7 +11,7 @@ import type { ServerProgram } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { PkiEngine, type Filled } from './pki-engine.ts';
-import { backUp, helpersFor } from './programs.ts';
+import { backUp, ends, helpersFor } from './programs.ts';
 
 const folder = shared(() => Folder.start());
 const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
@@ -164,6 +164,19 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
       exitCode: 2,
       stderr: expect.stringContaining('has private keys'),
     });
+  });
+
+  test('a new CA of the same name does not hide the lost one in an older backup', async () => {
+    const lost = await PkiEngine.enable(server(), 'twice');
+    await lost.root('root');
+    const { executor } = await backUp(server(), folder());
+    await server().request('DELETE', 'sys/mounts/twice');
+    await (await PkiEngine.enable(server(), 'twice')).root('root', { ttl: '9000h' });
+    await executor('backup');
+
+    expect(await executor('recover twice/ --recursive --yes')).toMatchObject(
+      ends(25, /an older backup has an earlier one of the same name[^]*--backup=/),
+    );
   });
 
   test('the plugin brings a CA back with the rights that the manual names', async () => {

@@ -1,4 +1,5 @@
 /** An issuer's certificate, name and settings. Its key, its manual chain and its revocation are items of their own. */
+import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import { valuesSchema } from '../../../api/recovered.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
@@ -37,6 +38,8 @@ export const issuer: Kind<Issuer> = {
     const { id, name, certificate, settings } = requireIntact(ca.issuers.get(label));
     return { id, name, certificate, settings, defaults: defaultsOf(ca) };
   },
+  // A certificate can be backdated or imported. Its end is after the time at which it came, and differs for a new one too.
+  createdAt: ({ certificate }) => new X509Certificate(certificate).validToDate.getTime(),
   compare: async (target, { content }) => {
     const all = await liveIssuers(target);
     const live = issuerWith(all, content.certificate);
