@@ -6,7 +6,7 @@ import { kindsOf } from '../kinds/kinds.ts';
 import type { RecoveringUser } from '../live/folder-session.ts';
 import { ignoreForbidden, type Capability, type Permissions } from '../live/permissions.ts';
 import type { Destination } from './destination.ts';
-import { kindOf } from './kind-of.ts';
+import { kindOf, pathsToRead } from './kind-of.ts';
 
 /** An item of a backup, whose content its kind has checked. */
 export interface KnownItem extends Item<unknown> {
@@ -71,10 +71,11 @@ export async function planItems(
     ...knownItems({ ...source, items: settings }).items.map((setting) => pairAs(setting)),
     ...items.map((original) => pairAs(original, destination.name)),
   ];
-  const toRead = await findLacks(permissions, pairs, ({ original, item }) => [
-    ['read', pathIn(target, item)],
-    ...(hasKeys ? [] : [['read', pathIn(source, original)] as const]),
-  ]);
+  const toRead = await findLacks(permissions, pairs, ({ original, item }) =>
+    [pathIn(target, item), ...(hasKeys ? [] : [pathIn(source, original)])]
+      .flatMap((path) => pathsToRead(item.kind, path))
+      .map((path) => ['read', path]),
+  );
   const comparisons = new Map<KnownItem, Comparison | undefined>();
   await forEachConcurrently(
     pairs.filter((pair) => toRead.get(pair)?.length === 0),

@@ -5,9 +5,9 @@ import { warning } from '../../base/words.ts';
 import { doubtAboutItems, type CommandFor } from '../doubts.ts';
 import type { FolderTerminal } from '../recover-folder.ts';
 import { countItems, describeFound, warningsAboutItems } from './describe.ts';
-import { kindOf } from './kind-of.ts';
+import { kindOf, pathsToRead } from './kind-of.ts';
 import { forbiddenFailure, reportOfSearch, unreadableFailure, type ItemsOutcome } from './outcome.ts';
-import { knownItems, pathIn, type KnownItem } from './plan.ts';
+import { knownItems, type KnownItem, type Lack } from './plan.ts';
 import type { ItemAccess } from './visible.ts';
 
 /**
@@ -25,8 +25,12 @@ export function saveItems(
   const found = { ...given, unreadable };
   log(`\n${describeFound(found, { items: all, unreadable }, maySee)}`);
   const pathOf = ({ kind, name }: KnownItem): string => kind.folder + name;
-  const items = all.filter((item) => mayRead(pathOf(item)));
-  const forbidden = all.filter((item) => !mayRead(pathOf(item)));
+  const checked = all.map((item) => {
+    const denied = pathsToRead(item.kind, pathOf(item)).filter((path) => !mayRead(path));
+    return { ...item, lacks: denied.map((path): Lack => ['read', found.namespace + found.mount + path]) };
+  });
+  const items = checked.filter(({ lacks }) => lacks.length === 0);
+  const forbidden = checked.filter(({ lacks }) => lacks.length > 0);
   const report = reportOfSearch(found, maySee);
   const doubt = doubtAboutItems(found, commandFor);
   if (doubt !== undefined) return { report: { ...report, written: 0, left: items.length }, failure: doubt };
@@ -36,10 +40,9 @@ export function saveItems(
     log(`\n${file}: has ${countItems(items)}`);
   }
   for (const line of warningsAboutItems(found, maySee)) log(warning(line));
-  const lacking = forbidden.map((item) => ({ ...item, lacks: [['read', pathIn(found, item)] as const] }));
   return {
     report: { ...report, written: items.length, left: 0 },
-    failure: forbiddenFailure(found, lacking, maySee) ?? unreadableFailure(found, maySee),
+    failure: forbiddenFailure(found, forbidden, maySee) ?? unreadableFailure(found, maySee),
   };
 }
 

@@ -76,6 +76,8 @@ export interface Kind<Content = unknown> {
   readonly names?: RegExp;
   /** Whether a server turns a name into lower case. */
   readonly isLowerCase?: boolean;
+  /** Endings of an item's path at which the API has the rest of its content. A token has to be allowed to read those too. */
+  readonly parts?: readonly string[];
   /** Checks the content that an executor has sent to the plugin. */
   readonly schema: z.ZodType<Content>;
   /** Such items go only into a live server, and into another cluster only with `--other-cluster`. */
