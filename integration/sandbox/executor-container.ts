@@ -6,6 +6,7 @@ import { IMAGES, NATIVE_BASE, type ImageKey } from '../../emulators/images.ts';
 import { ensureImages } from '../../scripts/images.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { EXECUTOR } from '../bundles.ts';
+import { HOST_FROM_CONTAINERS } from '../servers/discovery.ts';
 import type { OpenBaoServer, ServerProgram } from '../servers/openbao.ts';
 import { copyProgram } from '../servers/program.ts';
 import { ownerLabel } from '../../scripts/orphans.ts';
@@ -71,6 +72,7 @@ export class ExecutorContainer implements AsyncDisposable {
     const mounts = [REPOSITORY, ...folders].map((path) => ({ source: path, target: path }));
     const started = await new GenericContainer(IMAGES[image])
       .withLabels(ownerLabel)
+      .withExtraHosts([HOST_FROM_CONTAINERS])
       .withBindMounts([...mounts, { source: bin, target: '/openbao' }])
       .withEntrypoint(['sleep', 'infinity'])
       .start();

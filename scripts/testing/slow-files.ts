@@ -42,6 +42,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/reader/oracle.test.ts': 5,
   'integration/recover/lost.test.ts': 5,
   'integration/recover/changes.test.ts': 4,
+  'integration/recover/roles.test.ts': 7,
   'integration/executor/snapshot-source.test.ts': 6,
   'integration/executor/released-backups.test.ts': 'always',
   'integration/executor/restore.test.ts': 7,

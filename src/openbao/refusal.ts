@@ -84,6 +84,7 @@ const REASONS = [
   // A new KV engine refuses all requests until it has set up its storage.
   ['engine-upgrading', /upgrad/i],
   ['no-such-role', /invalid role name/i],
+  ['role-id-in-use', /role_id already in use/],
   ['wrong-password', /invalid username or password/],
   // Shares of different keys can have the same index, and then cannot even be combined.
   ['root-generation-aborted', /root generation aborted|failed to compute root key/],

@@ -4,6 +4,7 @@ import type { Values } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { Kind, Place } from '../kinds/kind.ts';
+import { kindsOf } from '../kinds/kinds.ts';
 import { baoCommand } from '../kv-commands.ts';
 import { secretPath } from '../kv-path.ts';
 import { liveEngines, resolvePath, type LiveEngine } from '../live/mounts.ts';
@@ -53,8 +54,7 @@ export async function findDestination(
     await requireCanEnable(session, destination);
     return destination;
   }
-  if (rest !== '' || there.type?.replace(/^ns_/, '') !== type)
-    throw otherMount(found, mountPath, namespace, there);
+  if (rest !== '' || !isOfType(there, type)) throw otherMount(found, mountPath, namespace, there);
   return { namespace, mount: there.path, type, to, name, action: 'keep' };
 }
 
@@ -65,6 +65,11 @@ function wantedPlace(
   if (path === undefined) return { mountPath: found.namespace + found.mount };
   const to = found.path.endsWith('/') ? `${path}/` : path;
   return { to, ...splitDestination(found, to) };
+}
+
+/** One sort of mount can have two names, as `jwt` and `oidc`. */
+function isOfType({ type: live = '' }: LiveEngine, type: string): boolean {
+  return kindsOf(type).some(({ types }) => types.includes(live.replace(/^ns_/, '')));
 }
 
 /** A folder keeps its place in the mount, and one item its folder. */

@@ -1,10 +1,21 @@
+import { appRole } from './approle-role.ts';
+import { jwtRole, kubernetesRole } from './auth-role.ts';
 import type { Kind } from './kind.ts';
 import { PKI_KINDS } from './pki/pki.ts';
 import { aclPolicy, passwordPolicy } from './policy.ts';
 import { transitConfig, transitKey } from './transit-key.ts';
 
 /** All kinds, in the order in which they are written. */
-export const KINDS: readonly Kind[] = [aclPolicy, passwordPolicy, transitConfig, transitKey, ...PKI_KINDS];
+export const KINDS: readonly Kind[] = [
+  aclPolicy,
+  passwordPolicy,
+  transitConfig,
+  transitKey,
+  ...PKI_KINDS,
+  appRole,
+  kubernetesRole,
+  jwtRole,
+];
 
 /** The kinds that a mount has. @param type as in {@link Kind.types} */
 export function kindsOf(type: string): Kind[] {

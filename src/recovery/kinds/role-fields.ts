@@ -89,7 +89,11 @@ export function compareRole(
 export function requireWritten(live: Values | undefined, written: Values): void {
   const fields = differingFields(live ?? {}, written);
   if (fields.length === 0) return;
-  throw new Failure('server-failed', `it was written, but differs from the backup in ${fields.join(', ')}`, {
-    hint: 'The server may be another product or version than that of the backup. Check the role before it is used.',
-  });
+  throw new Failure(
+    'server-failed',
+    `the server has stored other values than the backup's for ${fields.join(', ')}`,
+    {
+      hint: 'The server may be another product or version than that of the backup. Check the role before it is used.',
+    },
+  );
 }

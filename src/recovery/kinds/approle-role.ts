@@ -1,0 +1,88 @@
+/** Roles of AppRole. The body of a role has its role ID too, so one request writes both. */
+import { ROLES } from '../../archive/lasting-entries.ts';
+import type { Values } from '../../archive/opened-backup.ts';
+import { Failure } from '../../base/failure.ts';
+import { isRefusedFor } from '../../openbao/refusal.ts';
+import { AUTH_ROLE, replacingBody, settingsOf } from './auth-role.ts';
+import type { Item, Kind, Target } from './kind.ts';
+import { requestLive } from './requests.ts';
+import { compareRole, differingFields, listRoles, readRole, requireWritten } from './role-fields.ts';
+
+const ROLE_ID = '/role-id';
+/** A server refuses this field for a role that exists, even with the value that it has. */
+const FIXED = 'local_secret_ids';
+
+function without(role: Values, ...fields: readonly string[]): Values {
+  return Object.fromEntries(Object.entries(role).filter(([field]) => !fields.includes(field)));
+}
+
+function storedSettings(stored: Values): Values {
+  // The HMAC key is new in a recovered role, which is why its old secret IDs do not work.
+  const role = without(stored, 'hmac_key', 'lower_case_role_name', 'secret_id_prefix');
+  return settingsOf({ ...role, [FIXED]: stored.secret_id_prefix === 'secret_id_local/' });
+}
+
+async function readLive(target: Target, name: string): Promise<Values | undefined> {
+  const role = await requestLive(target, 'GET', ROLES + name);
+  return role && settingsOf({ ...role, ...(await requestLive(target, 'GET', ROLES + name + ROLE_ID)) });
+}
+
+/** Whether an item is a copy whose original still has the role ID. No two roles of an auth method can share one. */
+async function isBesideOriginal(
+  target: Target,
+  { name, nameInBackup = name, content }: Item<Values>,
+): Promise<boolean> {
+  if (nameInBackup === name) return false;
+  return (await requestLive(target, 'GET', ROLES + nameInBackup + ROLE_ID))?.role_id === content.role_id;
+}
+
+/** For `catch`. */
+function explainRoleId(error: unknown, name: string): never {
+  if (!isRefusedFor(error, 'role-id-in-use')) throw error;
+  throw new Failure('config', `another role of the auth method has the role ID of ${name}`, {
+    hint: 'Give that role another role ID, and run the command again. Or add --file, remove role_id from the file, and write it with bao write.',
+  });
+}
+
+/** Roles for machines that log in with a role ID and a secret ID. */
+export const appRole: Kind<Values> = {
+  ...AUTH_ROLE,
+  noun: ['AppRole role', 'AppRole roles'],
+  types: ['auth/approle'],
+  parts: [ROLE_ID],
+  limits:
+    'Secret IDs do not come back with a deleted role. Create new ones with: bao write -force auth/METHOD/role/NAME/secret-id',
+  list: (source) => listRoles(source, storedSettings),
+  read: async (source, name) => {
+    const role = {
+      ...(await readRole(source, ROLES + name)),
+      ...(await readRole(source, ROLES + name + ROLE_ID)),
+    };
+    return role[FIXED] === true ? role : without(role, FIXED);
+  },
+  compare: async (target, item) => {
+    const live = await readLive(target, item.name);
+    const isCopy = await isBesideOriginal(target, item);
+    const wanted = settingsOf({ ...item.content, ...(isCopy && { role_id: live?.role_id }) });
+    const comparison = compareRole(live, wanted, ['role_id']);
+    const { details = [] } = comparison;
+    if (live !== undefined && differingFields(live, wanted).includes(FIXED))
+      return { state: 'taken', details: [...details, `${FIXED} can be set only when a role is created`] };
+    if (!isCopy || comparison.state === 'same') return comparison;
+    const own = `It has a role ID of its own, since ${item.nameInBackup} still has that of the backup.`;
+    return { ...comparison, details: [...details, own] };
+  },
+  write: async (target, item, { found }) => {
+    const { name, content } = item;
+    const leftOut = [
+      ...((await isBesideOriginal(target, item)) ? ['role_id'] : []),
+      ...(found ? [FIXED] : []),
+    ];
+    const body = without(replacingBody(content, found), ...leftOut);
+    await requestLive(target, 'POST', ROLES + name, body).catch((error: unknown) =>
+      explainRoleId(error, name),
+    );
+    const live = await readLive(target, name);
+    requireWritten(without(live ?? {}, ...leftOut), without(settingsOf(content), ...leftOut));
+  },
+};
