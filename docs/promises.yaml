@@ -101,6 +101,9 @@ DRILL-18: A cluster that came back empty gets its data with the commands that st
 DRILL-19: A deleted policy comes back with one command, and browse and changes show it first.
 DRILL-20: A deleted transit key comes back with one command, and decrypts what it had encrypted.
 DRILL-21: A disabled PKI engine comes back with one command, with its root, its role and its revocation.
+DRILL-22: A deleted AppRole role comes back with one command, and a login with its old role ID works.
+DRILL-23: An auth method that was enabled again gets its roles back with one command.
+DRILL-24: A namespace of OpenBao that was created again gets its policies and secrets back.
 LOGIN-1: Without Kubernetes, each restore ends with an administrator's login and one run of the service. A token for backups that is expired or missing in the restored data is named, and the manual's commands replace it.
 LOGIN-2: With only the recovery or unseal keys, the manual's commands lead to an administrator's login on OpenBao and Vault, show no key or token, and leave no root token.
 LOGIN-3: After an OpenBaoRestore, BackupReady is not True until backups have logged in to the restored data, or the operator has checked their role there.
@@ -167,6 +170,7 @@ RECOVER-9: recover --to writes KV secrets to the path that it names, leaves the 
 POLICY-1: A deleted policy comes back with its text, and what was written since stays.
 TRANSIT-1: A transit key of any type comes back with all its versions and settings, only into a live server, and never in the place of a live key.
 CA-1: A CA comes back with its keys, roles and revocations, also after a killed run, and never changes the default issuer of an engine that has one.
+ROLE-1: A deleted role of AppRole, Kubernetes or JWT reads as before, a login with it works, and what was written since stays.
 ITEM-1: The plugin shows and recovers policies and keys only as far as the token may, and its refusal does not show whether a backup has one.
 ITEM-2: recover never replaces a policy that changes after the plan.
 READ-1: Without a server, a backup shows the namespaces, mounts, audit devices, policies, secrets and versions that OpenBao or Vault had.

@@ -1,7 +1,8 @@
-import { X509Certificate } from 'node:crypto';
+import { randomUUID, X509Certificate } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { parseCrl } from '../../../src/recovery/kinds/pki/x509.ts';
 import { shared } from '../../servers/shared.ts';
+import { until } from '../../servers/until.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';
@@ -105,6 +106,78 @@ test(
     });
     expect(output).not.toContain('PRIVATE KEY');
     expect(await space().kubectl('get', 'events,jobs,pods', '--output=json')).not.toContain('PRIVATE KEY');
+  },
+  TIMEOUT,
+);
+
+const ROLE = 'auth/approle/role/web';
+
+/** Logs in with a role ID and a new secret ID. */
+async function expectLogin(roleId: string): Promise<void> {
+  const { secret_id } = await call('POST', `${ROLE}/secret-id`, {});
+  expect(await bao().request('POST', 'auth/approle/login', { role_id: roleId, secret_id })).toMatchObject({
+    auth: { token_policies: ['default', 'web'] },
+  });
+}
+
+/** Backs up a new AppRole method with one role, and returns its role ID. */
+async function backUpRole(): Promise<string> {
+  await call('DELETE', 'sys/auth/approle');
+  await call('POST', 'sys/auth/approle', { type: 'approle' });
+  const roleId = randomUUID();
+  await call('POST', ROLE, { role_id: roleId, token_policies: ['web'] });
+  await plugin('backup --wait');
+  return roleId;
+}
+
+test(
+  'DRILL-22: a deleted AppRole role comes back, and its role ID logs in',
+  async () => {
+    const roleId = await backUpRole();
+    await call('DELETE', ROLE);
+
+    const output = await drill(terminal(), 'A role is deleted', { verify: () => expectLogin(roleId) });
+    expect(output + (await space().kubectl('get', 'events,jobs,pods', '--output=json'))).not.toContain(
+      roleId,
+    );
+  },
+  TIMEOUT,
+);
+
+test(
+  'DRILL-23: an auth method that was enabled again gets its roles back',
+  async () => {
+    const roleId = await backUpRole();
+    await call('DELETE', 'sys/auth/approle');
+    await call('POST', 'sys/auth/approle', { type: 'approle' });
+
+    await drill(terminal(), 'An auth method is disabled', { verify: () => expectLogin(roleId) });
+  },
+  TIMEOUT,
+);
+
+test(
+  'DRILL-24: a namespace that was created again gets its policy and its secret back',
+  async () => {
+    const policy = 'path "secret/*" { capabilities = ["read"] }';
+    await call('POST', 'sys/namespaces/team', {});
+    await call('POST', 'team/sys/mounts/secret', { type: 'kv' });
+    await call('POST', 'team/secret/db', { password: 'kept' });
+    await call('POST', 'team/sys/policies/acl/app', { policy });
+    await plugin('backup --wait');
+    await call('DELETE', 'sys/namespaces/team');
+    await until(
+      'the namespace is gone',
+      async () => (await bao().request('GET', 'sys/namespaces/team')) === undefined,
+    );
+    await call('POST', 'sys/namespaces/team', {});
+
+    await drill(terminal(), 'A namespace of OpenBao is deleted', {
+      verify: async () => {
+        expect(await call('GET', 'team/sys/policies/acl/app')).toMatchObject({ policy });
+        expect(await call('GET', 'team/secret/db')).toEqual({ password: 'kept' });
+      },
+    });
   },
   TIMEOUT,
 );
