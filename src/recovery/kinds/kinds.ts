@@ -1,9 +1,9 @@
-import { appRole } from './approle-role.ts';
-import { jwtRole, kubernetesRole } from './auth-role.ts';
+import { appRole } from './auth/approle.ts';
+import { jwtRole, kubernetesRole } from './auth/role.ts';
 import type { Kind } from './kind.ts';
 import { PKI_KINDS } from './pki/pki.ts';
 import { aclPolicy, passwordPolicy } from './policy.ts';
-import { transitConfig, transitKey } from './transit-key.ts';
+import { transitConfig, transitKey } from './transit/key.ts';
 
 /** All kinds, in the order in which they are written. */
 export const KINDS: readonly Kind[] = [

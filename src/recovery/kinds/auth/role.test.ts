@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { UnreadableEntry, type OpenedBackup, type Values } from '../../archive/opened-backup.ts';
-import { appRole } from './approle-role.ts';
-import { jwtRole, kubernetesRole } from './auth-role.ts';
-import type { Item, Kind, Source, Target } from './kind.ts';
+import { UnreadableEntry, type OpenedBackup, type Values } from '../../../archive/opened-backup.ts';
+import { appRole } from './approle.ts';
+import { jwtRole, kubernetesRole } from './role.ts';
+import type { Item, Kind, Source, Target } from '../kind.ts';
 
 const PLACE = { namespace: '', mount: 'auth/method/' };
 

@@ -4,12 +4,12 @@
  */
 import { createHmac } from 'node:crypto';
 import * as z from 'zod';
-import { formatTime } from '../../base/units.ts';
-import { baoCommand } from '../kv-commands.ts';
-import { ignoreForbidden } from '../live/permissions.ts';
-import type { Comparison, Target } from './kind.ts';
-import { requestLive } from './requests.ts';
-import type { KeyVersion, StoredKey } from './transit-stored.ts';
+import { formatTime } from '../../../base/units.ts';
+import { baoCommand } from '../../kv-commands.ts';
+import { ignoreForbidden } from '../../live/permissions.ts';
+import type { Comparison, Target } from '../kind.ts';
+import { requestLive } from '../requests.ts';
+import type { KeyVersion, StoredKey } from './stored.ts';
 
 const MESSAGE = Buffer.from('Is this the key of the backup?');
 /** Versions in one request. Each has four strings, and OpenBao accepts 1,000 in a body by default. */

@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
-import { UnreadableEntry, type OpenedBackup } from '../../archive/opened-backup.ts';
-import { asFailure } from '../../base/failure.ts';
-import { refused } from '../../openbao/refusal.ts';
-import type { Source, Target } from './kind.ts';
-import { transitConfig, transitKey } from './transit-key.ts';
+import { UnreadableEntry, type OpenedBackup } from '../../../archive/opened-backup.ts';
+import { asFailure } from '../../../base/failure.ts';
+import { refused } from '../../../openbao/refusal.ts';
+import type { Source, Target } from '../kind.ts';
+import { transitConfig, transitKey } from './key.ts';
 
 /** Longer than any number of JavaScript. */
 const PRIVATE = '73798713126721427958860705088809689281336898179721612350650286002377133416461';

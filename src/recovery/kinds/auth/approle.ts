@@ -1,12 +1,12 @@
 /** Roles of AppRole. The body of a role has its role ID too, so one request writes both. */
-import { ROLES } from '../../archive/lasting-entries.ts';
-import type { Values } from '../../archive/opened-backup.ts';
-import { Failure } from '../../base/failure.ts';
-import { isRefusedFor } from '../../openbao/refusal.ts';
-import { AUTH_ROLE, replacingBody, settingsOf } from './auth-role.ts';
-import type { Item, Kind, Target } from './kind.ts';
-import { requestLive } from './requests.ts';
-import { compareRole, differingFields, listRoles, readRole, requireWritten } from './role-fields.ts';
+import { ROLES } from '../../../archive/lasting-entries.ts';
+import type { Values } from '../../../archive/opened-backup.ts';
+import { Failure } from '../../../base/failure.ts';
+import { isRefusedFor } from '../../../openbao/refusal.ts';
+import { AUTH_ROLE, replacingBody, settingsOf } from './role.ts';
+import type { Item, Kind, Target } from '../kind.ts';
+import { requestLive } from '../requests.ts';
+import { compareRole, differingFields, listRoles, readRole, requireWritten } from '../role-fields.ts';
 
 const ROLE_ID = '/role-id';
 /** A server refuses this field for a role that exists, even with the value that it has. */

@@ -1,12 +1,12 @@
 /** How a transit engine stores a key: its settings and usable versions in `policy/NAME`, and all its versions in `archive/NAME`. */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { valuesSchema } from '../../api/recovered.ts';
-import { UnreadableEntry, type Values } from '../../archive/opened-backup.ts';
-import { Failure } from '../../base/failure.ts';
-import { parseExactJson, parseJson } from '../../base/json.ts';
-import { mapValues } from '../../base/map-values.ts';
-import type { Health } from '../../openbao/node.ts';
+import { valuesSchema } from '../../../api/recovered.ts';
+import { UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
+import { Failure } from '../../../base/failure.ts';
+import { parseExactJson, parseJson } from '../../../base/json.ts';
+import { mapValues } from '../../../base/map-values.ts';
+import type { Health } from '../../../openbao/node.ts';
 
 /** Both entries as text, since JavaScript would round the numbers of an asymmetric key. An unreadable entry is empty. */
 export const entriesSchema = z.object({ policy: z.string(), archive: z.string() });

@@ -1,14 +1,14 @@
 import * as z from 'zod';
-import { UnreadableEntry, type Values } from '../../archive/opened-backup.ts';
-import { parseJson } from '../../base/json.ts';
-import { healthSchema, type Health } from '../../openbao/node.ts';
-import { isRefusedFor, Refused } from '../../openbao/refusal.ts';
-import { ignoreForbidden } from '../live/permissions.ts';
-import type { Kind, Target } from './kind.ts';
-import { hideServerText, PLAIN_NAME, requestLive } from './requests.ts';
-import { textOf } from './stored-text.ts';
-import { compareKey } from './transit-compare.ts';
-import { entriesSchema, fieldsOf, parseKey, restorable, type Entries } from './transit-stored.ts';
+import { UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
+import { parseJson } from '../../../base/json.ts';
+import { healthSchema, type Health } from '../../../openbao/node.ts';
+import { isRefusedFor, Refused } from '../../../openbao/refusal.ts';
+import { ignoreForbidden } from '../../live/permissions.ts';
+import type { Kind, Target } from '../kind.ts';
+import { hideServerText, PLAIN_NAME, requestLive } from '../requests.ts';
+import { textOf } from '../stored-text.ts';
+import { compareKey } from './compare.ts';
+import { entriesSchema, fieldsOf, parseKey, restorable, type Entries } from './stored.ts';
 
 const POLICY = 'policy/';
 

@@ -1,11 +1,11 @@
-/** Roles of auth methods. AppRole adds its role ID in `approle-role.ts`. */
-import { valuesSchema } from '../../api/recovered.ts';
-import { ROLES } from '../../archive/lasting-entries.ts';
-import type { Values } from '../../archive/opened-backup.ts';
-import { isRecord } from '../../base/json.ts';
-import type { Kind, Target } from './kind.ts';
-import { PLAIN_NAME, requestLive } from './requests.ts';
-import { compareRole, isEmpty, listRoles, readRole, requireWritten, withoutEmpty } from './role-fields.ts';
+/** Roles of auth methods. AppRole adds its role ID in `approle.ts`. */
+import { valuesSchema } from '../../../api/recovered.ts';
+import { ROLES } from '../../../archive/lasting-entries.ts';
+import type { Values } from '../../../archive/opened-backup.ts';
+import { isRecord } from '../../../base/json.ts';
+import type { Kind, Target } from '../kind.ts';
+import { PLAIN_NAME, requestLive } from '../requests.ts';
+import { compareRole, isEmpty, listRoles, readRole, requireWritten, withoutEmpty } from '../role-fields.ts';
 
 /** Deprecated fields, each with the one that replaces it. A server returns both if the role was written with the deprecated one. */
 const DEPRECATED: Readonly<Record<string, string>> = {
