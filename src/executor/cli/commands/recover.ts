@@ -109,7 +109,7 @@ export const recoverCommand: Command = {
         'backup-executor recover secret/ --recursive --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --token-file admin.token',
     },
   ],
-  asks: (options, path) => writesToServer(options) || mayBeItem(path),
+  asks: (options, path) => writesToServer(options) || (mayBeItem(path) && options.file === undefined),
   run: async (input) => {
     requireFlags(input.options, mayBeItem(input.argument));
     const opener = backupOpener(input);
