@@ -173,6 +173,10 @@ test(
     await call('POST', 'sys/namespaces/team', {});
 
     await drill(terminal(), 'A namespace of OpenBao is deleted', {
+      replies: [
+        [/Type yes to write 1 policy/, 'yes'],
+        [/Type yes to write 1 secret/, 'yes'],
+      ],
       verify: async () => {
         expect(await call('GET', 'team/sys/policies/acl/app')).toMatchObject({ policy });
         expect(await call('GET', 'team/secret/db')).toEqual({ password: 'kept' });
