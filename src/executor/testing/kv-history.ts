@@ -54,7 +54,7 @@ export function sandboxOf(engine: Engine, time: Date, deletedAt = time): OpenedB
   });
   const respond = (method: string, path: string): unknown => {
     const [, section, name = ''] = pattern.exec(path) ?? [];
-    if (path === 'sys/mounts') return { ...mountOf(engine), 'apps/pki/': { type: 'pki', uuid: 'pki-0' } };
+    if (path === 'sys/mounts') return { ...mountOf(engine), 'apps/ssh/': { type: 'ssh', uuid: 'other-0' } };
     const below = names
       .filter((each) => each.startsWith(name))
       .map((each) => each.slice(name.length).replace(/\/.*/, '/'));
@@ -80,7 +80,7 @@ export function historyOf(engines: readonly Engine[]): SearchInput & { keys: str
       id === undefined
         ? ''
         : ` ${id}:${3 + 2 * names.length}${names.length > 0 ? `:${names.length}:${names.length}` : ''}`;
-    return { ...backup(at * HOUR), contents: { entries: 0, mounts: 2, engines: `pki:${at + 1}${own}` } };
+    return { ...backup(at * HOUR), contents: { entries: 0, mounts: 2, engines: `other:${at + 1}${own}` } };
   });
   const keys = manifests.map(({ key }) => key);
   const opened: number[] = [];

@@ -237,10 +237,10 @@ test('RECOVER-5: a newer backup counts as not read if the engine was moved befor
 });
 
 test.each([
-  ['has the engine', 'pki:1 old:9:3:3', true],
-  ['has an engine that is gone since', 'pki:1 gone:9:3:3', true],
+  ['has the engine', 'other:1 old:9:3:3', true],
+  ['has an engine that is gone since', 'other:1 gone:9:3:3', true],
   ['does not list its engines', undefined, true],
-  ['has only other engines', 'pki:1', false],
+  ['has only other engines', 'other:1', false],
 ])(
   'RECOVER-5: a pre-restore backup that %s is named if it may have the path, and is not opened',
   async (_what, engines, isNamed) => {
@@ -383,7 +383,7 @@ test('RECOVER-5: the search for a secret ends where opening every backup would, 
 
 test.each([
   ['secret/other', 'is a secret, not a folder'],
-  ['apps/pki', 'of type pki'],
+  ['apps/ssh', 'of type ssh'],
   ['apps', 'only the beginning of the path'],
 ])('%s is refused without opening every backup: %s', async (path, message) => {
   const history = historyOf(times(100, FULL));
