@@ -56,7 +56,7 @@ function stillDeleted(folder: Destination, plan: FolderPlan, maySee: MaySee): Fa
   if (folder.isUnrelated) {
     return new Failure(
       'object-missing',
-      `${folder.path}: not all is back: ${countOf(left.length)} left out, since a deleted secret has the same path${names}`,
+      `${folder.path}: not all is back: ${countOf(left.length)} left out, because a deleted secret has the same path${names}`,
       { hint: 'To write a new version there, add --overwrite. That can drop old versions, by max_versions.' },
     );
   }
