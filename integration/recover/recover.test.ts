@@ -175,7 +175,10 @@ async function fill(): Promise<void> {
 }
 
 beforeAll(async () => {
-  const start = async (): Promise<OpenBaoServer> => resources.use(await OpenBaoServer.start({ sealKey }));
+  // Both stand in for a sandbox.
+  const config = { raw_storage_endpoint: true };
+  const start = async (): Promise<OpenBaoServer> =>
+    resources.use(await OpenBaoServer.start({ sealKey, config }));
   let fresh: OpenBaoServer;
   [live, fresh, sandbox] = await Promise.all([
     start(),
