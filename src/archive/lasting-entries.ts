@@ -1,5 +1,5 @@
 /** Which stored entries of a mount are configuration or keys, by the mount's type. The reader and the sandbox return only these. */
-import type { MountTable } from './opened-backup.ts';
+import type { TableName } from './opened-backup.ts';
 
 /** What a server writes and removes by itself, as beginnings of keys. */
 const PASSING: Readonly<Record<string, RegExp>> = {
@@ -24,7 +24,7 @@ export function isBuiltIn({ type }: { readonly type: string }): boolean {
 export const ROLES = 'role/';
 
 /** Whether an entry lasts, or a folder can have such entries. @param key relative to the mount */
-export function isLastingEntry(table: MountTable, type: string, key: string): boolean {
+export function isLastingEntry(table: TableName, type: string, key: string): boolean {
   if (table === 'auth') return key.startsWith(ROLES);
   return !key.startsWith(WAL) && !(Object.hasOwn(PASSING, type) && PASSING[type]?.test(key) === true);
 }

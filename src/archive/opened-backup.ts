@@ -39,7 +39,7 @@ export interface ListedName {
 }
 
 /** The table of secrets engines, or that of auth methods. */
-export type MountTable = 'mounts' | 'auth';
+export type TableName = 'mounts' | 'auth';
 
 /** The stored entries of a mount that last. Their format is private to the server, and they can be private keys. */
 export interface MountStorage {
@@ -59,7 +59,7 @@ export interface MountTables {
   /** @param name one of {@link namespaces} */
   namespaceState(parent: string, name: string): Promise<NamespaceState>;
   /** Its secrets engines or its auth methods, by their paths. */
-  mounts(namespace: string, table: MountTable): Promise<[path: string, Mount][]>;
+  mounts(namespace: string, table: TableName): Promise<[path: string, Mount][]>;
 }
 
 /** An opened backup. A method rejects with {@link UnreadableEntry} if one secret or folder is at fault. */
@@ -85,7 +85,7 @@ export interface OpenedBackup extends MountTables {
   /** The values of a version that the secret's metadata lists and that is not destroyed. It may be deleted. */
   readVersion(secret: SecretLocation, version: number, state: VersionState): Promise<Values>;
   /** Of an auth method, or of a secrets engine that is neither KV nor built in. @param path as {@link mounts} has it */
-  storage(namespace: string, table: MountTable, path: string): Promise<MountStorage>;
+  storage(namespace: string, table: TableName, path: string): Promise<MountStorage>;
   /** The `data` of a read of an API path from the root namespace; undefined if there is none. Only a sandbox has this. */
   readonly readApi?: (path: string) => Promise<Values | undefined>;
 }

@@ -6,7 +6,7 @@ import {
   type Metadata,
   type Mount,
   type MountStorage,
-  type MountTable,
+  type TableName,
   type NamespaceState,
   type OpenedBackup,
   type Values,
@@ -59,7 +59,7 @@ export class CollectedBackup implements OpenedBackup {
   }
 
   /** See {@link OpenedBackup}. */
-  mounts(namespace: string, table: MountTable): Promise<[string, Mount][]> {
+  mounts(namespace: string, table: TableName): Promise<[string, Mount][]> {
     return Promise.try(() =>
       Array.from(this.#storage(namespace).table(table), ([path, mount]): [string, Mount] => [
         path,
@@ -139,7 +139,7 @@ export class CollectedBackup implements OpenedBackup {
   }
 
   /** See {@link OpenedBackup}. */
-  storage(namespace: string, table: MountTable, path: string): Promise<MountStorage> {
+  storage(namespace: string, table: TableName, path: string): Promise<MountStorage> {
     return Promise.try(() => {
       if (table === 'mounts') {
         const { input, entries } = this.#engineOfKind({ namespace, mount: path }, OtherEngine);

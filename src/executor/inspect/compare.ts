@@ -9,10 +9,10 @@ import {
   type MountStorage,
   type OpenedBackup,
 } from '../../archive/opened-backup.ts';
-import { KINDS, kindsOf } from '../../recovery/kinds/kinds.ts';
+import { KINDS, kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 import type { KvPath } from '../../recovery/kv-path.ts';
 import { changedSettings } from '../../recovery/kv-settings.ts';
-import { listItems, mountIn, pathOf, type MountInBackup } from './items.ts';
+import { listItems, mountIn, type MountInBackup } from './items.ts';
 import { walkFolder } from './walk-folder.ts';
 
 /** The names in a backup, each with a short text that changes with what it stands for. */
@@ -102,7 +102,7 @@ async function addItems(backup: OpenedBackup, mount: MountInBackup, found: Conte
   };
   try {
     for (const item of await listItems(backup, mount))
-      add(item.kind.noun[1], prefix + pathOf(item), item.fields);
+      add(item.kind.noun[1], prefix + pathInMount(item), item.fields);
     if (mount.table === 'mounts' && kindsOf(mount.type).length === 0)
       add(
         OTHER_ENGINES,

@@ -1,15 +1,15 @@
 /** The items of a backup that are no KV secrets. `recovery/kinds/` knows each kind. */
 import { isKv } from '../../api/kv-engine.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
-import type { Mount, MountStorage, MountTable, OpenedBackup, Values } from '../../archive/opened-backup.ts';
+import type { Mount, MountStorage, TableName, OpenedBackup, Values } from '../../archive/opened-backup.ts';
 import type { Kind, Place, Source } from '../../recovery/kinds/kind.ts';
-import { kindsOf } from '../../recovery/kinds/kinds.ts';
+import { kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 
 /** A secrets engine, an auth method or `sys/`, in a backup. */
 export interface MountInBackup extends Place {
   /** As in {@link Kind.types}. */
   readonly type: string;
-  readonly table: MountTable;
+  readonly table: TableName;
   /** Its path in that table. */
   readonly path: string;
   readonly entry: Mount;
@@ -27,7 +27,7 @@ export interface ListedItem {
 const NO_STORAGE: MountStorage = { keys: [], read: () => Promise.resolve(undefined) };
 
 /** An entry of a namespace's table, with its API path. */
-export function mountIn(namespace: string, table: MountTable, [path, entry]: [string, Mount]): MountInBackup {
+export function mountIn(namespace: string, table: TableName, [path, entry]: [string, Mount]): MountInBackup {
   const before = table === 'auth' ? 'auth/' : '';
   const type = before + entry.type.replace(/^ns_/, '');
   return { namespace, mount: before + path, type, table, path, entry };
@@ -52,12 +52,7 @@ export async function listItems(backup: OpenedBackup, mount: MountInBackup): Pro
   return items;
 }
 
-/** The API path of an item in its mount. */
-export function pathOf({ kind, name }: Pick<ListedItem, 'kind' | 'name'>): string {
-  return kind.folder + name;
-}
-
 /** Whether a server would take a path in a mount for that of an item. */
 export function isNamed(item: ListedItem, path: string): boolean {
-  return pathOf(item) === (item.kind.isLowerCase === true ? path.toLowerCase() : path);
+  return pathInMount(item) === (item.kind.isLowerCase === true ? path.toLowerCase() : path);
 }

@@ -4,10 +4,10 @@ import { isBuiltIn } from '../../archive/lasting-entries.ts';
 import { UnreadableEntry, type OpenedBackup } from '../../archive/opened-backup.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { Kind } from '../../recovery/kinds/kind.ts';
-import { kindsOf } from '../../recovery/kinds/kinds.ts';
+import { kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 import { whyUnaddressable } from '../../recovery/odd-secrets.ts';
 import { enableRequest } from './enable-request.ts';
-import { isNamed, listItems, pathOf, sourceOf, type ListedItem } from './items.ts';
+import { isNamed, listItems, sourceOf, type ListedItem } from './items.ts';
 import { cannotRecover, type Absence, type InMount } from './locate.ts';
 
 /** The contents of some items. */
@@ -25,7 +25,7 @@ export interface ItemsInBackup {
 
 /** The kind and path of an item, as they are sent. */
 export function nameOfItem(item: ListedItem): ItemName {
-  return { kind: item.kind.noun[0], path: pathOf(item) };
+  return { kind: item.kind.noun[0], path: pathInMount(item) };
 }
 
 /** Whether a path in a mount is in a folder. @param folder without a trailing slash; empty for the whole mount */
@@ -49,7 +49,7 @@ export async function readItems(
   if (rest !== '' && whole !== undefined) return missAt(within, path, onlyWithMount(whole, within));
   const listed = await listItems(backup, mount);
   const named = listed.filter((item) => isNamed(item, rest));
-  const below = listed.filter((item) => isBelow(pathOf(item), rest));
+  const below = listed.filter((item) => isBelow(pathInMount(item), rest));
   const wanted = isFolder ? below : named;
   if (wanted.length === 0) return missAt(within, path, wrongForm(named, below));
   const needsSandbox = ({ kind }: ListedItem): boolean => kind.needsSandbox === true && !backup.readApi;

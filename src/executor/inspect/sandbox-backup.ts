@@ -8,7 +8,7 @@ import {
   type Metadata,
   type Mount,
   type MountStorage,
-  type MountTable,
+  type TableName,
   type MountTables,
   type NamespaceState,
   type OpenedBackup,
@@ -81,7 +81,7 @@ export function sandboxBackup(
 async function readStorage(
   sandbox: SandboxLogin,
   namespace: string,
-  table: MountTable,
+  table: TableName,
   path: string,
 ): Promise<MountStorage> {
   const mount = new Map(await readMounts(sandbox, namespace, table)).get(path);
@@ -129,7 +129,7 @@ const mountsSchema = z.object({ data: z.record(z.string(), mountSchema) });
 async function readMounts(
   sandbox: SandboxLogin,
   namespace: string,
-  table: MountTable,
+  table: TableName,
 ): Promise<[string, Mount][]> {
   return Object.entries(
     mountsSchema.parse(await requestSandbox(sandbox, 'GET', `${namespace}sys/${table}`)).data,

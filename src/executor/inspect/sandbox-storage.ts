@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isLastingEntry } from '../../archive/lasting-entries.ts';
-import { UnreadableEntry, type MountStorage, type MountTable } from '../../archive/opened-backup.ts';
+import { UnreadableEntry, type MountStorage, type TableName } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { keysIn } from '../../recovery/kv-path.ts';
 
@@ -9,7 +9,7 @@ type Request = (method: string, path: string, query?: Record<string, string>) =>
 /** A mount of a sandbox. */
 export interface SandboxMount {
   readonly namespace: string;
-  readonly table: MountTable;
+  readonly table: TableName;
   readonly path: string;
   readonly type: string;
   readonly uuid: string | undefined;

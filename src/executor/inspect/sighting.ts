@@ -3,9 +3,9 @@ import { engineOf, isKv } from '../../api/kv-engine.ts';
 import type { Miss, SecretLocation } from '../../api/recovered.ts';
 import { UnreadableEntry, wasDeleted, type OpenedBackup, type Values } from '../../archive/opened-backup.ts';
 import { folderRefusal } from '../../recovery/changes/failures.ts';
-import { kindsOf } from '../../recovery/kinds/kinds.ts';
+import { kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 import { asFolder } from '../../recovery/kv-path.ts';
-import { isNamed, listItems, pathOf } from './items.ts';
+import { isNamed, listItems } from './items.ts';
 import { findMount, type InMount } from './locate.ts';
 
 /** A version of a secret in KV version 2, or else the only values that a backup has. */
@@ -104,12 +104,12 @@ async function sightItem(backup: OpenedBackup, { mount, rest }: InMount, path: s
   const item = items.find((each) => isNamed(each, rest));
   if (item !== undefined) {
     const onlyWithMount = item.kind.onlyWithMount === undefined ? undefined : place;
-    return { versions: [{ values: item.fields }], readPath: place + pathOf(item), onlyWithMount };
+    return { versions: [{ values: item.fields }], readPath: place + pathInMount(item), onlyWithMount };
   }
   if (kinds.some(({ folder }) => rest === '' || folder.startsWith(`${rest}/`)))
     return { versions: [], refusal: folderRefusal(path) };
   if (kinds.some(({ folder }) => rest.startsWith(folder))) {
-    const isFolder = items.some((each) => pathOf(each).startsWith(`${rest}/`));
+    const isFolder = items.some((each) => pathInMount(each).startsWith(`${rest}/`));
     return { versions: [], readPath, isFolder };
   }
   const known = [...new Set(kinds.map(({ folder }) => place + folder))];

@@ -4,6 +4,7 @@ import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import { words } from '../../base/words.ts';
 import { listNames, type MaySee } from '../describe-folder.ts';
+import { pathInMount } from '../kinds/kinds.ts';
 import { printableName } from '../versions.ts';
 import { countItems, nameItems } from './describe.ts';
 import type { Destination } from './destination.ts';
@@ -94,7 +95,7 @@ export function reportOfPlan(
 ): ItemsReport {
   const { items: unreadable, ...ofSearch } = reportOfSearch(found, maySee);
   const items = plan
-    .filter(({ kind, name }) => maySee(kind.folder + name))
+    .filter((item) => maySee(pathInMount(item)))
     .map((item) => ({
       ...{ kind: item.kind.noun[0], path: pathIn(destination, item), state: item.state },
       ...{ written: written.has(item), details: item.comparison?.details },
@@ -146,7 +147,7 @@ export function forbiddenFailure(
   maySee: MaySee,
 ): Failure | undefined {
   if (items.length === 0) return undefined;
-  const [capability, where] = items.find(({ kind, name }) => maySee(kind.folder + name))?.lacks[0] ?? [];
+  const [capability, where] = items.find((item) => maySee(pathInMount(item)))?.lacks[0] ?? [];
   const needs = where === undefined ? '' : `It lacks ${capability} on ${printableName(where)}. `;
   return new Failure(
     'server-forbidden',

@@ -3,11 +3,12 @@ import { Failure } from '../../base/failure.ts';
 import { writePrivateFile } from '../../base/new-file.ts';
 import { warning } from '../../base/words.ts';
 import { doubtAboutItems, type CommandFor } from '../doubts.ts';
+import { pathInMount } from '../kinds/kinds.ts';
 import type { FolderTerminal } from '../recover-folder.ts';
 import { countItems, describeFound, warningsAboutItems } from './describe.ts';
 import { kindOf, pathsToRead } from './kind-of.ts';
 import { forbiddenFailure, reportOfSearch, unreadableFailure, type ItemsOutcome } from './outcome.ts';
-import { knownItems, type KnownItem, type Lack } from './plan.ts';
+import { knownItems, type Lack } from './plan.ts';
 import type { ItemAccess } from './visible.ts';
 
 /**
@@ -24,9 +25,8 @@ export function saveItems(
   const { items: all, unreadable } = knownItems(given);
   const found = { ...given, unreadable };
   log(`\n${describeFound(found, { items: all, unreadable }, maySee)}`);
-  const pathOf = ({ kind, name }: KnownItem): string => kind.folder + name;
   const checked = all.map((item) => {
-    const denied = pathsToRead(item.kind, pathOf(item)).filter((path) => !mayRead(path));
+    const denied = pathsToRead(item.kind, pathInMount(item)).filter((path) => !mayRead(path));
     return { ...item, lacks: denied.map((path): Lack => ['read', found.namespace + found.mount + path]) };
   });
   const items = checked.filter(({ lacks }) => lacks.length === 0);
@@ -35,7 +35,7 @@ export function saveItems(
   const doubt = doubtAboutItems(found, commandFor);
   if (doubt !== undefined) return { report: { ...report, written: 0, left: items.length }, failure: doubt };
   if (items.length > 0) {
-    const byPath = Object.fromEntries(items.map((item) => [pathOf(item), item.content]));
+    const byPath = Object.fromEntries(items.map((item) => [pathInMount(item), item.content]));
     writePrivateFile(file, found.path.endsWith('/') ? byPath : items[0]?.content);
     log(`\n${file}: has ${countItems(items)}`);
   }

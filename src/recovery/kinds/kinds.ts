@@ -28,3 +28,8 @@ export function mayBeItem(path: string): boolean {
     `/${path}`.includes(`/${folder}`),
   );
 }
+
+/** The API path of an item, relative to its mount. */
+export function pathInMount({ kind, name }: { readonly kind: Kind; readonly name: string }): string {
+  return kind.folder + name;
+}

@@ -20,20 +20,21 @@ export interface Consent {
   readonly otherCluster?: boolean | undefined;
 }
 
+/** The response of `sys/health`; undefined behind a proxy that does not pass this path on. */
+export function readHealth({ node, signal }: LiveServer): Promise<unknown> {
+  return node.request('GET', 'sys/health', { query: { standbyok: 'true' }, signal }).catch(() => undefined);
+}
+
 /** Finds out whether a server is the cluster that a backup was made of. */
 export async function identifyServer(
-  { node, signal }: LiveServer,
+  live: LiveServer,
   backupId: string | undefined,
 ): Promise<ServerIdentity> {
-  // A proxy may not pass this path on.
-  const health = await node
-    .request('GET', 'sys/health', { query: { standbyok: 'true' }, signal })
-    .catch(() => undefined);
-  const liveId = healthSchema.safeParse(health).data?.cluster_id;
+  const liveId = healthSchema.safeParse(await readHealth(live)).data?.cluster_id;
   const isOther = backupId !== undefined && liveId !== undefined && liveId !== backupId;
   const remark = isOther ? ', which is NOT the cluster that this backup was made of' : '';
   return {
-    description: `OpenBao: ${node.address}${remark}`,
+    description: `OpenBao: ${live.node.address}${remark}`,
     isOther,
     isSame: liveId !== undefined && liveId === backupId,
   };

@@ -3,7 +3,8 @@ import type { RecoveredItems } from '../../../api/recovered-items.ts';
 import type { OlderBackup } from '../../../api/recovered.ts';
 import type { OpenedBackup } from '../../../archive/opened-backup.ts';
 import { kindOf } from '../../../recovery/items/kind-of.ts';
-import { isNamed, listItems, pathOf } from '../../inspect/items.ts';
+import { pathInMount } from '../../../recovery/kinds/kinds.ts';
+import { isNamed, listItems } from '../../inspect/items.ts';
 import { findMount } from '../../inspect/locate.ts';
 import { isBelow, readContents, type ItemContents, type ItemsInBackup } from '../../inspect/read-items.ts';
 import { chooseToCheck } from './manifests.ts';
@@ -81,14 +82,14 @@ async function glance(
   const listed = (await listItems(backup, within.mount)).filter(
     (item) =>
       item.kind.expires !== true &&
-      (isFolder ? isBelow(pathOf(item), within.rest) : isNamed(item, within.rest)),
+      (isFolder ? isBelow(pathInMount(item), within.rest) : isNamed(item, within.rest)),
   );
   const { items } = await readContents(
     backup,
     within,
-    listed.filter((item) => dated.has(pathOf(item))),
+    listed.filter((item) => dated.has(pathInMount(item))),
   );
-  return { paths: listed.map(pathOf), created: creationTimes(place, items) };
+  return { paths: listed.map(pathInMount), created: creationTimes(place, items) };
 }
 
 function creationTimes(place: Place, items: ItemContents['items']): Map<string, number> {

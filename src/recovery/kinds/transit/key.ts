@@ -1,10 +1,11 @@
 import * as z from 'zod';
 import { UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
 import { parseJson } from '../../../base/json.ts';
-import { healthSchema, type Health } from '../../../openbao/node.ts';
+import { healthSchema } from '../../../openbao/node.ts';
 import { isRefusedFor, Refused } from '../../../openbao/refusal.ts';
+import { readHealth } from '../../live/identity.ts';
 import { ignoreForbidden } from '../../live/permissions.ts';
-import type { Kind, Target } from '../kind.ts';
+import type { Kind } from '../kind.ts';
 import { hideServerText, PLAIN_NAME, requestLive } from '../requests.ts';
 import { textOf } from '../stored-text.ts';
 import { compareKey } from './compare.ts';
@@ -49,7 +50,8 @@ export const transitKey: Kind<Entries> = {
   rights: ({ name }) => [['update', `restore/${name}`]],
   compare: (target, { name, content }) => compareKey(target, name, parseKey(content)),
   write: async (target, { name, content }) => {
-    const backup = restorable(content, (await productOf(target)) ?? parseKey(content).product);
+    const { product } = healthSchema.safeParse(await readHealth(target.live)).data ?? parseKey(content);
+    const backup = restorable(content, product);
     await requestLive(target, 'POST', `restore/${name}`, { backup }).catch(explainRefusal);
   },
 };
@@ -82,14 +84,6 @@ export const transitConfig: Kind<z.output<typeof configSchema>> = {
     await requestLive(target, 'POST', 'config/keys', content);
   },
 };
-
-/** Undefined behind a proxy that does not pass this path on. */
-async function productOf({ live: { node, signal } }: Target): Promise<Health['product'] | undefined> {
-  const health = await node
-    .request('GET', 'sys/health', { query: { standbyok: 'true' }, signal })
-    .catch(() => undefined);
-  return healthSchema.safeParse(health).data?.product;
-}
 
 function explainRefusal(error: unknown): never {
   if (isRefusedFor(error, 'key-exists'))
