@@ -130,8 +130,6 @@ export class OracleServer implements AsyncDisposable {
     const backup = sandboxBackup(login, { clusterId, time });
     return {
       ...backup,
-      // OpenBao lists them in a random order.
-      namespaces: async (parent) => (await backup.namespaces(parent)).toSorted(),
       // An undelete would move the end of a version that has yet to expire.
       readVersion: (secret, version, state) =>
         backup.readVersion(

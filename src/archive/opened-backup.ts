@@ -54,7 +54,7 @@ export type NamespaceState = 'open' | 'locked' | 'sealed';
 
 /** The namespaces of a backup, and what is mounted in them. A namespace has a trailing slash; the root namespace is empty. */
 export interface MountTables {
-  /** The names of its children, each with a trailing slash. */
+  /** The sorted names of its children, each with a trailing slash. */
   namespaces(parent: string): Promise<readonly string[]>;
   /** @param name one of {@link namespaces} */
   namespaceState(parent: string, name: string): Promise<NamespaceState>;

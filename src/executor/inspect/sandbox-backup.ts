@@ -18,6 +18,7 @@ import {
 import { Failure, type FailureCode } from '../../base/failure.ts';
 import { folderOf } from '../../base/paths.ts';
 import type { OpenBaoNode, RequestOptions } from '../../openbao/node.ts';
+import { compareNames } from '../../reader/folders.ts';
 import { apiPath, keysIn, type KvPath } from '../../recovery/kv-path.ts';
 import { sandboxStorage } from './sandbox-storage.ts';
 
@@ -44,7 +45,8 @@ export function requestSandbox(
 /** The namespaces and mounts of a sandbox. */
 export function sandboxTables(sandbox: SandboxLogin): MountTables {
   return {
-    namespaces: (parent) => listKeys(sandbox, `${parent}sys/namespaces`),
+    // OpenBao lists namespaces in a random order.
+    namespaces: async (parent) => (await listKeys(sandbox, `${parent}sys/namespaces`)).toSorted(compareNames),
     namespaceState: (parent, name) => namespaceState(sandbox, parent, name),
     mounts: (namespace, table) => readMounts(sandbox, namespace, table),
   };
