@@ -43,11 +43,13 @@ export async function sourceOf(backup: OpenedBackup, mount: MountInBackup): Prom
 
 /** The items of a mount, in the order of their kinds; none if no kind knows its type. */
 export async function listItems(backup: OpenedBackup, mount: MountInBackup): Promise<ListedItem[]> {
-  const kinds = kindsOf(mount.type);
-  if (kinds.length === 0) return [];
-  const source = await sourceOf(backup, mount);
+  return kindsOf(mount.type).length === 0 ? [] : itemsIn(await sourceOf(backup, mount), mount);
+}
+
+/** As {@link listItems}, for a caller that reads items too: kinds keep what they have parsed of a source. */
+export async function itemsIn(source: Source, { type }: MountInBackup): Promise<ListedItem[]> {
   const items: ListedItem[] = [];
-  for (const kind of kinds)
+  for (const kind of kindsOf(type))
     for (const [name, fields] of await kind.list(source)) items.push({ kind, name, fields });
   return items;
 }

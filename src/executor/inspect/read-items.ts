@@ -3,11 +3,11 @@ import type { ItemName, RecoveredItems } from '../../api/recovered-items.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
 import { UnreadableEntry, type OpenedBackup } from '../../archive/opened-backup.ts';
 import { shellWord } from '../../base/shell.ts';
-import type { Kind } from '../../recovery/kinds/kind.ts';
+import type { Kind, Source } from '../../recovery/kinds/kind.ts';
 import { kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 import { whyUnaddressable } from '../../recovery/odd-secrets.ts';
 import { enableRequest } from './enable-request.ts';
-import { isNamed, listItems, sourceOf, type ListedItem } from './items.ts';
+import { isNamed, itemsIn, sourceOf, type ListedItem } from './items.ts';
 import { cannotRecover, type Absence, type InMount } from './locate.ts';
 
 /** The contents of some items. */
@@ -47,7 +47,8 @@ export async function readItems(
   if (kinds.length === 0) return cannotRecover(path, within);
   const whole = kinds.find(({ onlyWithMount }) => onlyWithMount !== undefined);
   if (rest !== '' && whole !== undefined) return missAt(within, path, onlyWithMount(whole, within));
-  const listed = await listItems(backup, mount);
+  const source = await sourceOf(backup, mount);
+  const listed = await itemsIn(source, mount);
   const named = listed.filter((item) => isNamed(item, rest));
   const below = listed.filter((item) => isBelow(pathInMount(item), rest));
   const wanted = isFolder ? below : named;
@@ -57,9 +58,9 @@ export async function readItems(
   const settings = listed.filter((item) => item.kind.isEngineSetting === true && !wanted.includes(item));
   return {
     place: placeOf(within, isFolder),
-    engineSettings: (await readContents(backup, within, settings)).items,
+    engineSettings: (await readContents(source, settings)).items,
     within,
-    contents: await readContents(backup, within, now),
+    contents: await readContents(source, now),
     forSandbox: wanted.filter(needsSandbox),
   };
 }
@@ -74,12 +75,7 @@ function placeOf(
 }
 
 /** Reads items of one mount. A fault of one does not keep the others from being read. */
-export async function readContents(
-  backup: OpenedBackup,
-  { mount }: InMount,
-  wanted: readonly ListedItem[],
-): Promise<ItemContents> {
-  const source = await sourceOf(backup, mount);
+export async function readContents(source: Source, wanted: readonly ListedItem[]): Promise<ItemContents> {
   const items: ItemContents['items'][number][] = [];
   const unreadable: ItemContents['unreadable'][number][] = [];
   for (const item of wanted) {

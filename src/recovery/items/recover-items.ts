@@ -36,7 +36,7 @@ export async function recoverItems(
   const found = { ...given, unreadable };
   const access = await readItemAccess(session, found);
   if (flags.file !== undefined)
-    return saveItems(found, flags.file, { ...access, commandFor: session.commandFor }, log);
+    return saveItems(given, flags.file, { ...access, commandFor: session.commandFor }, log);
   log(`\n${describeFound(found, { items, unreadable }, access.maySee)}`);
   const destination = await findDestination(session, found, flags.to);
   const maySee: MaySee = (path) => destination.name !== undefined || access.maySee(path);

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { policySettingsIn, policySettingsSchema } from '../../api/policy-settings.ts';
 import { UnreadableEntry } from '../../archive/opened-backup.ts';
 import type { Comparison, Kind, Source } from './kind.ts';
+import { oncePer } from './once-per.ts';
 import { ifMissing, requestLive } from './requests.ts';
 
 const policySchema = z.object({ policy: z.string(), ...policySettingsSchema.shape });
@@ -13,13 +14,7 @@ type Policy = z.output<typeof policySchema>;
 
 function policyKind(type: 'acl' | 'password', noun: Kind['noun']): Kind<Policy> {
   const folder = `policies/${type}/`;
-  /** A folder is read policy by policy, and all texts are decrypted at once. */
-  const bySource = new WeakMap<Source, Promise<Map<string, Policy>>>();
-  const policiesIn = (source: Source): Promise<Map<string, Policy>> => {
-    const policies = bySource.get(source) ?? readPolicies(source, type);
-    bySource.set(source, policies);
-    return policies;
-  };
+  const policiesIn = oncePer((source: Source) => readPolicies(source, type));
   return {
     noun,
     types: ['system'],

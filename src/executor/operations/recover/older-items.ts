@@ -4,7 +4,7 @@ import type { OlderBackup } from '../../../api/recovered.ts';
 import type { OpenedBackup } from '../../../archive/opened-backup.ts';
 import { kindOf } from '../../../recovery/items/kind-of.ts';
 import { pathInMount } from '../../../recovery/kinds/kinds.ts';
-import { isNamed, listItems } from '../../inspect/items.ts';
+import { isNamed, itemsIn, sourceOf } from '../../inspect/items.ts';
 import { findMount } from '../../inspect/locate.ts';
 import { isBelow, readContents, type ItemContents, type ItemsInBackup } from '../../inspect/read-items.ts';
 import { chooseToCheck } from './manifests.ts';
@@ -79,14 +79,14 @@ async function glance(
   const within = await findMount(backup, isFolder ? place.path.slice(0, -1) : place.path);
   if ('closed' in within) return undefined;
   if (!('mount' in within) || within.mount.type !== place.type) return { paths: [], created: new Map() };
-  const listed = (await listItems(backup, within.mount)).filter(
+  const source = await sourceOf(backup, within.mount);
+  const listed = (await itemsIn(source, within.mount)).filter(
     (item) =>
       item.kind.expires !== true &&
       (isFolder ? isBelow(pathInMount(item), within.rest) : isNamed(item, within.rest)),
   );
   const { items } = await readContents(
-    backup,
-    within,
+    source,
     listed.filter((item) => dated.has(pathInMount(item))),
   );
   return { paths: listed.map(pathInMount), created: creationTimes(place, items) };

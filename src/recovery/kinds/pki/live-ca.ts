@@ -6,6 +6,7 @@ import { Failure } from '../../../base/failure.ts';
 import type { Target } from '../kind.ts';
 import { requestLive } from '../requests.ts';
 import { withoutEmpty } from '../role-fields.ts';
+import { defaultSchema } from './stored-ca.ts';
 import { certificateSchema } from './x509.ts';
 
 const listSchema = z.object({ keys: z.array(z.string()) }).optional();
@@ -22,10 +23,6 @@ const keySchema = z.object({
   key_id: z.string(),
   key_name: z.string(),
   subject_key_id: z.string().optional(),
-});
-const defaultSchema = z.object({
-  default: z.string(),
-  default_follows_latest_issuer: z.boolean().default(false),
 });
 
 /** An issuer, with all fields of the API. */

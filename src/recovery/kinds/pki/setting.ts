@@ -4,6 +4,7 @@ import { valuesSchema } from '../../../api/recovered.ts';
 import type { MountStorage, Values } from '../../../archive/opened-backup.ts';
 import { parseDuration } from '../../../base/units.ts';
 import type { Kind, Target } from '../kind.ts';
+import { oncePer } from '../once-per.ts';
 import { ifMissing, requestLive } from '../requests.ts';
 import { withoutEmpty } from '../role-fields.ts';
 import { replacedSettings, resumeRebuilds } from './rebuilds.ts';
@@ -15,7 +16,7 @@ import {
   withLiveIds,
   type Referring,
 } from './references.ts';
-import { oncePerStorage, readEntry, requireIntact, storedCa } from './stored-ca.ts';
+import { readEntry, requireIntact, storedCa } from './stored-ca.ts';
 
 const HOUR = 3_600;
 const DAY = 24 * HOUR;
@@ -78,7 +79,7 @@ async function liveSetting(target: Target, name: string): Promise<Values> {
   return withoutDefaults({ ...live, pause_duration: inMilliseconds });
 }
 
-const storedSettings = oncePerStorage(async (storage) => {
+const storedSettings = oncePer(async (storage: MountStorage) => {
   const settings = new Map<string, Values | undefined>();
   for (const [name, key] of Object.entries(KEYS)) {
     const stored = storage.keys.includes(key) ? await readEntry(storage, key, valuesSchema) : {};

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { UnreadableEntry, type MountStorage, type Values } from '../../../archive/opened-backup.ts';
 import { parseJson } from '../../../base/json.ts';
+import { oncePer } from '../once-per.ts';
 import { textOf } from '../stored-text.ts';
 import { certificateSchema, subjectKeyIdOf } from './x509.ts';
 
@@ -114,7 +115,8 @@ const keySchema = z
     return subjectKeyId === undefined ? undefined : { id, name, material: { privateKey, subjectKeyId } };
   });
 
-const defaultSchema = z.object({
+/** The entries `config/issuers` and `config/keys`. The API shows them as they are stored. */
+export const defaultSchema = z.object({
   default: z.string(),
   default_follows_latest_issuer: z.boolean().default(false),
 });
@@ -144,18 +146,8 @@ export function requireIntact<T>(entry: T | undefined): T {
   return entry;
 }
 
-/** Reads each storage only once. Otherwise each of thousands of revocations would read all issuers. */
-export function oncePerStorage<T>(read: (storage: MountStorage) => T): (storage: MountStorage) => T {
-  const results = new WeakMap<MountStorage, T>();
-  return (storage) => {
-    const result = results.get(storage) ?? read(storage);
-    results.set(storage, result);
-    return result;
-  };
-}
-
 /** Reads the issuers and keys of an engine. */
-export const storedCa = oncePerStorage(async (storage): Promise<StoredCa> => {
+export const storedCa = oncePer(async (storage: MountStorage): Promise<StoredCa> => {
   // The migration leaves the bundle in place, even after its issuer was deleted.
   const isLegacy =
     storage.keys.includes('config/ca_bundle') && !storage.keys.includes('config/legacyMigrationBundleLog');

@@ -2,7 +2,8 @@
 import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import type { MountStorage } from '../../../archive/opened-backup.ts';
-import { oncePerStorage, readEntry, storedCa, type StoredIssuer } from './stored-ca.ts';
+import { oncePer } from '../once-per.ts';
+import { readEntry, storedCa, type StoredIssuer } from './stored-ca.ts';
 import { isSignedBy, parseCertificate, serialOf } from './x509.ts';
 
 /** A revoked certificate. */
@@ -30,7 +31,7 @@ export async function findRevocations(storage: MountStorage): Promise<Map<string
 }
 
 /** Reads all revocations, by serial number. One that is damaged is undefined. */
-export const storedRevocations = oncePerStorage(async (storage) => {
+export const storedRevocations = oncePer(async (storage: MountStorage) => {
   const issuers = [...(await storedCa(storage)).byId.values()].map(
     (issuer) => [issuer, new X509Certificate(issuer.certificate)] as const,
   );
