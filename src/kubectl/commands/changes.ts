@@ -16,6 +16,7 @@ import { apiPath, folderPath } from '../../recovery/kv-path.ts';
 import { liveLocation, resolvePath } from '../../recovery/live/mounts.ts';
 import { readPermissions, type Permissions } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
+import type { Access } from '../connection/access.ts';
 import { unreadableResult } from '../jobs/exec-executor.ts';
 import { copyOption } from '../jobs/use-copy.ts';
 import { clusterArgument, newCommand, type Context } from './context.ts';
@@ -60,7 +61,12 @@ export function changesCommand(context: Context): Command {
       };
       const follow = async (look: Look): Promise<ShownChanges> => {
         const result = await changesWith(look.live, look, { ...options, backup: look.backup, path });
-        const typed = { ...look, command, namespace: look.live.namespace };
+        const typed = {
+          command,
+          access: look.access,
+          cluster: look.cluster.metadata.name,
+          namespace: look.live.namespace,
+        };
         return withCommands(result, (recovery) => commandToRecover(recovery, typed));
       };
       const shown = await lookInto(context, command, follow, { takeProgress });
@@ -72,8 +78,11 @@ export function changesCommand(context: Context): Command {
 }
 
 /** The user's command line of `changes`. */
-export interface Typed extends Pick<Look, 'access' | 'cluster'> {
+export interface Typed {
   readonly command: Command;
+  readonly access: Pick<Access, 'typed'>;
+  /** The name of the OpenBaoCluster. */
+  readonly cluster: string;
   /** That of `BAO_NAMESPACE`. */
   readonly namespace: string;
 }

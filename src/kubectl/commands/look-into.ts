@@ -1,9 +1,11 @@
-/** What `browse` and `changes` share: both let the executor read a path, and ask the live server who may see the result. */
+/** What `browse`, `changes` and `recover` share: they let the executor read a path, and ask the live server who may see the result. */
 import type { Command } from 'commander';
 import * as z from 'zod';
 import type { Candidate } from '../../api/candidates.ts';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { unsealKeySource } from '../../api/unseal-keys.ts';
 import { warning } from '../../base/words.ts';
+import type { Stored } from '../../kube/object.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import type { Access } from '../connection/access.ts';
 import { execInSandboxPod, type ExecOptions } from '../jobs/exec-executor.ts';
@@ -28,9 +30,8 @@ export interface Executor extends Pick<Progress, 'log'> {
 /** What such a command works with. */
 export interface Look extends Executor {
   readonly live: LiveServer;
-  readonly access: Pick<Access, 'typed'>;
-  /** The name of the OpenBaoCluster. */
-  readonly cluster: string;
+  readonly access: Access;
+  readonly cluster: Stored<OpenBaoCluster>;
   /** The value of `--backup`, as the selected store has it. */
   readonly backup: string | undefined;
 }
@@ -66,7 +67,7 @@ export async function lookInto<T>(
   const findLogin = () => administratorLogin(access, cluster, { log, signal });
   const backup = options.backup && keyWith(cluster, options, options.backup);
   return withLiveServer(access, cluster, { env: process.env, log, signal, findLogin }, (live) =>
-    work({ live, access, cluster: cluster.metadata.name, backup, runExecutor, log }),
+    work({ live, access, cluster, backup, runExecutor, log }),
   );
 }
 

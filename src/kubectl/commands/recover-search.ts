@@ -13,14 +13,13 @@ import type { FolderFlags } from '../../recovery/recover-folder.ts';
 import type { CopyFlag } from '../jobs/use-copy.ts';
 import { failureFrom } from '../jobs/wait-for-job.ts';
 import { asOfFlags, backupFlags, type AsOfFlag, type BackupFlags, type OpenFlags } from './flags.ts';
+import type { Executor } from './look-into.ts';
 
 /** The flags of `recover`. */
 export interface RecoverOptions extends AsOfFlag, BackupFlags, CopyFlag, FolderFlags, OpenFlags {}
 
 /** The backups of a cluster. */
-export interface BackupSource {
-  /** Runs the executor and returns its report. */
-  readonly runExecutor: (args: readonly [string, ...string[]]) => Promise<Readonly<Record<string, unknown>>>;
+export interface BackupSource extends Pick<Executor, 'runExecutor'> {
   /** While retention is held: name of the last backup that has the lost data. */
   readonly lastGood?: string | undefined;
   /** The user's command with a choice that ends a doubt. */

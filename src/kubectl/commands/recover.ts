@@ -1,7 +1,5 @@
 import type { Command } from 'commander';
 import { adviceAfterRecovery } from '../../advice/on-backups.ts';
-import type { Candidate } from '../../api/candidates.ts';
-import { unsealKeySource } from '../../api/unseal-keys.ts';
 import type { HelpText } from '../../base/help.ts';
 import { describeEarlierTarget } from '../../health/earlier-targets.ts';
 import type { BackupStatus } from '../../health/history.ts';
@@ -9,15 +7,12 @@ import type { CommandFor } from '../../recovery/doubts.ts';
 import { mayBeItem } from '../../recovery/kinds/kinds.ts';
 import { namespaceIn } from '../../recovery/kv-path.ts';
 import { requireFolderFlags } from '../../recovery/recover-folder.ts';
-import { execInSandboxPod } from '../jobs/exec-executor.ts';
 import { copyOption, keyWith } from '../jobs/use-copy.ts';
-import { withLiveServer } from '../live/session.ts';
 import { logAttention } from '../render/attention.ts';
-import { findAppliedCluster } from '../state/find-cluster.ts';
 import { clusterArgument, newCommand, type Context } from './context.ts';
 import { asOfOption, sandboxOption, unsealKeysOption } from './flags.ts';
+import { lookInto } from './look-into.ts';
 import { recoverInto } from './recover-into.ts';
-import { administratorLogin } from './recover-login.ts';
 import type { BackupSource, RecoverOptions } from './recover-search.ts';
 import { repeatCommand } from './repeat.ts';
 
@@ -42,7 +37,8 @@ const HELP: HelpText = {
 };
 
 /** `kubectl openbao recover`. The user's token goes to the live server only. */
-export function recoverCommand({ connect, output, process, log, signal }: Context): Command {
+export function recoverCommand(context: Context): Command {
+  const { output, process, log, signal } = context;
   return newCommand('recover', 'recover secrets, policies, keys, a CA or roles from a backup', HELP)
     .argument('<PATH>', 'path of a secret or folder, as for bao kv get, or of a policy, key or role')
     .addArgument(clusterArgument())
@@ -65,40 +61,28 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
       '--other-cluster',
       'allow a backup of another cluster: for private keys, and to overwrite with --yes',
     )
-    .action(async (path: string, name: string | undefined, options: RecoverOptions, command: Command) => {
+    .action(async (path: string, _name: unknown, options: RecoverOptions, command: Command) => {
       requireFolderFlags(options, mayBeItem(path));
-      const unsealKeys = unsealKeySource(options.unsealKeysFile, process, { log, signal });
-      const access = await connect('change');
-      const cluster = await findAppliedCluster(access, name, { log, signal });
-      const inCopy = (key: string | undefined) => key && keyWith(cluster, options, key);
-      const repeatWith: CommandFor = ({ backup, version, path: other }) => {
-        const operand = other?.slice(namespaceIn(process.env).length) ?? path;
-        const changes = {
-          backup,
-          before: undefined,
-          secretVersion: version?.toString() ?? options.secretVersion,
+      await lookInto(context, command, async ({ live, access, cluster, backup, runExecutor }) => {
+        const { retentionHeld, earlierTargets } = cluster.status?.backup ?? {};
+        const lastGood = retentionHeld?.lastGood;
+        const commandFor: CommandFor = (choice) => {
+          const operand = choice.path?.slice(namespaceIn(process.env).length) ?? path;
+          const changes = {
+            backup: choice.backup,
+            before: undefined,
+            secretVersion: choice.version?.toString() ?? options.secretVersion,
+          };
+          return repeatCommand(command, access, [operand, cluster.metadata.name], changes);
         };
-        return repeatCommand(command, access, [operand, cluster.metadata.name], changes);
-      };
-      const commandFor = ({ key, id = key }: Candidate): string => repeatWith({ backup: id });
-      const source: BackupSource = {
-        runExecutor: (args) =>
-          execInSandboxPod(access, cluster, args, {
-            log,
-            signal,
-            copy: options.copy,
-            sandbox: options.sandbox,
-            unsealKeys,
-            commandFor,
-          }),
-        commandFor: repeatWith,
-        lastGood: inCopy(cluster.status?.backup?.retentionHeld?.lastGood),
-        onMiss: () => notSearched(cluster.status?.backup?.earlierTargets).forEach((line) => log(line)),
-        onEngineRecovered: (isNew) => logAttention(adviceAfterRecovery(cluster, isNew), access, log),
-      };
-      const findLogin = () => administratorLogin(access, cluster, { log, signal });
-      const given = { ...options, backup: inCopy(options.backup), path };
-      await withLiveServer(access, cluster, { env: process.env, log, signal, findLogin }, async (live) => {
+        const source: BackupSource = {
+          runExecutor,
+          commandFor,
+          lastGood: lastGood && keyWith(cluster, options, lastGood),
+          onMiss: () => notSearched(earlierTargets).forEach((line) => log(line)),
+          onEngineRecovered: (isNew) => logAttention(adviceAfterRecovery(cluster, isNew), access, log),
+        };
+        const given = { ...options, backup, path };
         const { report, failure } = await recoverInto(live, source, given, { process, log, signal });
         output(report);
         if (failure !== undefined) throw failure;
