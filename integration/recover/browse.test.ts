@@ -1,29 +1,17 @@
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { asFailure, sentence } from '../../src/base/failure.ts';
 import { browseWith, type BrowseOptions } from '../../src/kubectl/commands/browse.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { describeBrowsed, type Browsed } from '../../src/recovery/browsed.ts';
-import { CLUSTER, ExecutorHarness } from '../executor/harness.ts';
-import { targetEnv } from '../executor/program.ts';
-import { ExecutorContainer, transitSealAt } from '../sandbox/executor-container.ts';
-import { Folder } from '../servers/folder.ts';
-import { OpenBaoServer } from '../servers/openbao.ts';
-import { shared } from '../servers/shared.ts';
+import { ExecutorHarness } from '../executor/harness.ts';
+import type { OpenBaoServer } from '../servers/openbao.ts';
 import { until } from '../servers/until.ts';
+import { sealedServers } from './sealed-servers.ts';
 
 const { signal } = new AbortController();
 const VALUE = 'never-shown';
 
-const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
-const bao = shared(() => OpenBaoServer.start());
-let vaultSeal: object;
-const vault = shared(async () => {
-  vaultSeal = await transitSealAt(bao());
-  return OpenBaoServer.start({ program: 'vault', config: { seal: vaultSeal } });
-});
+const { folder, machine, bao, vault, envFor } = sealedServers();
 
 async function enable(server: OpenBaoServer, mount: string, namespace = ''): Promise<void> {
   await server.write(`${namespace}sys/mounts/${mount}`, { type: 'kv', options: { version: '2' } });
@@ -68,14 +56,7 @@ describe.each([
     await server().request('DELETE', 'sys/mounts/gone');
     await put('apps/data/web/later');
     await harness.run(['backup']);
-    const own = { static: { current_key_id: 'test-key', current_key: server().sealKey } };
-    const file = join(folder().address, `${program}.json`);
-    await writeFile(file, JSON.stringify({ seal: hasNamespaces ? own : vaultSeal }));
-    env = {
-      ...targetEnv(folder().target(harness.bucket)),
-      BACKUP_CLUSTER: CLUSTER,
-      REHEARSAL_SEAL_FILE: file,
-    };
+    env = await envFor(harness);
   });
 
   async function execute(...args: string[]): Promise<string> {

@@ -1,4 +1,4 @@
-import { readFile, truncate, writeFile } from 'node:fs/promises';
+import { readFile, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { shortId } from '../../src/archive/short-id.ts';
@@ -11,26 +11,15 @@ import type { ShownChanges } from '../../src/recovery/changes/describe.ts';
 import { failureOf } from '../../src/recovery/changes/failures.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { EXECUTOR } from '../bundles.ts';
-import { CLUSTER, ExecutorHarness } from '../executor/harness.ts';
-import { targetEnv } from '../executor/program.ts';
-import { ExecutorContainer, transitSealAt } from '../sandbox/executor-container.ts';
+import { ExecutorHarness } from '../executor/harness.ts';
 import { OwnServer } from '../sandbox/own-servers.ts';
-import { Folder } from '../servers/folder.ts';
-import { OpenBaoServer } from '../servers/openbao.ts';
-import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
+import { sealedServers } from './sealed-servers.ts';
 
 const { signal } = new AbortController();
 const VALUE = 'never-shown';
 
-const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
-const bao = shared(() => OpenBaoServer.start());
-let vaultSeal: object;
-const vault = shared(async () => {
-  vaultSeal = await transitSealAt(bao());
-  return OpenBaoServer.start({ program: 'vault', config: { seal: vaultSeal } });
-});
+const { folder, machine, bao, vault, envFor } = sealedServers();
 
 // Vault comes first, since a restore of `bao` interrupts its seal.
 describe.each([
@@ -91,15 +80,7 @@ describe.each([
     if (hasNamespaces) await server().write('sys/namespaces/api-lock/lock/team', {});
     await backUp();
 
-    const own = { static: { current_key_id: 'test-key', current_key: server().sealKey } };
-    const file = join(folder().address, `${program}.json`);
-    await writeFile(file, JSON.stringify({ seal: hasNamespaces ? own : vaultSeal }));
-    env = {
-      ...targetEnv(folder().target(harness.bucket)),
-      BACKUP_CLUSTER: CLUSTER,
-      REHEARSAL_SEAL_FILE: file,
-      REHEARSAL_SERVER: `/openbao/${program}`,
-    };
+    env = { ...(await envFor(harness)), REHEARSAL_SERVER: `/openbao/${program}` };
   });
 
   /** The container mixes both streams in any order, so standard error goes to a file. */
