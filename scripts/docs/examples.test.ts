@@ -75,6 +75,10 @@ describe('comparing output', () => {
     expect(linesNotPrinted({ shown: ['…', line] }, `before\n${output}\nafter`)).toEqual([]);
   });
 
+  test('rows may begin and end with a number', () => {
+    expect(linesNotPrinted({ shown: ['1 one 2 kB', '3 two 4 kB'] }, '5 one 6 kB\n7 two 8 kB')).toEqual([]);
+  });
+
   test('other words and another order are noticed', () => {
     expect(linesNotPrinted({ shown: ['bao: healthy'] }, 'bao: needs attention')).toEqual(['bao: healthy']);
     expect(linesNotPrinted({ shown: ['one', 'two'] }, 'two\none')).toEqual(['two']);

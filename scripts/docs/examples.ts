@@ -136,7 +136,8 @@ export function linesNotPrinted({ shown }: Pick<Example, 'shown'>, output: strin
   let position = 0;
   const isNext = (piece: string): boolean => {
     const found = printed.indexOf(piece, position);
-    if (found >= 0) position = found + piece.length;
+    // The numbers at the end of one line and at the start of the next are masked as one.
+    if (found >= 0) position = found + piece.replace(/#$/, '').length;
     return found >= 0;
   };
   return shown.filter((line) => !line.split('…').every((piece) => isNext(masked(piece).trim())));
