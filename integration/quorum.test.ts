@@ -81,9 +81,9 @@ async function shell(name: string, script: string): Promise<string> {
 /** The `sh` blocks of the section for servers without the operator. */
 async function readManual() {
   const blocks = (await readServerCommands()).get(QUORUM_SECTION) ?? [];
-  expect(blocks).toHaveLength(4);
-  const [status = '', survivor = '', other = '', undo = ''] = blocks;
-  return { status, survivor, other, undo };
+  expect(blocks).toHaveLength(5);
+  const [status = '', survivor = '', other = '', peers = '', undo = ''] = blocks;
+  return { status, survivor, other, peers, undo };
 }
 
 const servers = serversThrough(exec, new AbortController().signal);
@@ -149,6 +149,10 @@ test('RESCUE-5: the commands of the manual recover servers without the operator,
   const disks = await onEach(OTHERS, 'sha256sum <"$data/vault.db"');
   await onEach(OTHERS, manual.other);
   await untilWhole();
+  const listPeers = `export BAO_TOKEN=${await cluster().bao.adminToken()}\n${manual.peers}`;
+  for (const peers of await until('each server lists its peers', () => onEach(NAMES, listPeers))) {
+    expect(peers).toMatch(/^node-0 +node-0:8201 +leader +true\n(node-[12] +\S+ +follower +true\n){2}/m);
+  }
   expect(await cluster().bao.secret('newest')).toBe('in no backup');
   expect(await cluster().bao.secret('later')).toBe('after the rescue');
   expect(await onEach(OTHERS, 'sha256sum <"$data/before-rescue/vault.db"')).toEqual(disks);

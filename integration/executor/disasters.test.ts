@@ -1,5 +1,6 @@
 /** Runs the commands of docs/servers/disasters.md as they stand there, on a terminal of a machine with its own server. */
 import { randomBytes } from 'node:crypto';
+import { stripVTControlCharacters } from 'node:util';
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
 import {
   LOGINS_SECTION,
@@ -7,7 +8,7 @@ import {
   QUORUM_SECTION,
   readServerSections,
 } from '../../scripts/docs/disasters.ts';
-import { pinnedNode } from '../../scripts/pinned-node.ts';
+import { examplesIn, linesNotPrinted } from '../../scripts/docs/examples.ts';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import { SNAPSHOT_POLICY } from '../../src/model/backup-login.ts';
 import type { CommandResult } from '../sandbox/executor-container.ts';
@@ -17,11 +18,11 @@ import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { neverAborted, openFor } from '../stores/backups.ts';
-import { PAGE, PageMachine, PREPARATION, type Values } from './page-machine.ts';
+import { PAGE, PageMachine, PREPARATION, STORE_ENDPOINT, type Values } from './page-machine.ts';
 
 const SECTIONS = await readServerSections();
+const EXAMPLES = examplesIn('docs/servers/disasters.md');
 const SEAL_KEY = randomBytes(32).toString('hex');
-const STORE_PORT = 9000;
 
 const folder = shared(() => Folder.start());
 const minio = shared(() => MinioServer.start());
@@ -62,11 +63,21 @@ async function proveLogins(): Promise<void> {
   expect(await shell('cat journal; rm journal')).toContain('Backed up and verified');
 }
 
+/** Expects that a run of a block prints what the page shows below it, whether it succeeds or fails. */
+async function expectShownOutput(title: string, block: string, run: Promise<string>): Promise<void> {
+  const words = (script: string): string => script.replaceAll(/\s+/g, ' ').trim();
+  const fromTitle = EXAMPLES.slice(EXAMPLES.findIndex(({ section }) => section === title));
+  const example = fromTitle.find(({ script }) => words(script) === words(block));
+  if (example === undefined) throw new Error(`the page has no example with ${block}`);
+  const screen = stripVTControlCharacters(await run.catch(String));
+  expect(linesNotPrinted(example, screen)).toEqual([]);
+}
+
 const drilled: string[] = [];
 
 /**
  * Declares the test of a section. It gets a function for each block, in the page's order, and fails unless it calls all.
- * A section that restores has to end with both logins.
+ * The first run of each block has to print what the page shows. A section that restores has to end with both logins.
  */
 function drill(title: string, outcome: string, play: (...blocks: RunBlock[]) => Promise<void>): void {
   drilled.push(title);
@@ -76,9 +87,10 @@ function drill(title: string, outcome: string, play: (...blocks: RunBlock[]) => 
     const left = new Set(blocks);
     const tracked =
       (block: string): RunBlock =>
-      (variables) => {
-        left.delete(block);
-        return onTerminal(block)(variables);
+      async (variables) => {
+        const run = onTerminal(block)(variables);
+        if (left.delete(block)) await expectShownOutput(title, block, run);
+        return run;
       };
     await play(...blocks.map(tracked));
     expect([...left]).toEqual([]);
@@ -99,7 +111,7 @@ async function newServiceToken(period: string): Promise<string> {
 
 /** Writes a configuration file for a bucket of MinIO. */
 function configure(path: string, name: string): Promise<void> {
-  const store = { endpoint: `http://localhost:${STORE_PORT}`, bucket: name, 'use-path-style': true };
+  const store = { endpoint: STORE_ENDPOINT, bucket: name, 'use-path-style': true };
   const cluster = {
     address: bao.address,
     cluster: 'production',
@@ -125,19 +137,13 @@ async function emptyBucket(): Promise<void> {
     await store.delete(key, neverAborted);
 }
 
-/** Lets the machine reach MinIO on a port of its own. */
-async function forwardStore(): Promise<void> {
-  const { hostname, port } = new URL(`http://${minio().addressForContainers ?? ''}`);
-  const forward = `net.createServer((one) => stream.pipeline(one, net.connect(${port}, '${hostname}'), one, () => {}))
-    .listen(${STORE_PORT}, 'localhost')`;
-  await machine().run(['sh', '-c', '"$0" --eval "$1" >/dev/null 2>&1 &', pinnedNode(), forward]);
-}
-
 beforeAll(async () => {
-  await forwardStore();
+  await page().forwardStore(minio());
   await write('/etc/openbao/seal.key', SEAL_KEY);
   const sealKeyId = (await machine().run(['sha256sum', '/etc/openbao/seal.key'])).output.slice(0, 8);
   bao = await OwnServer.start(machine(), folder().address, { port: 8200, seal: sealWith(sealKeyId) });
+  await bao.shell('bao secrets disable secret; bao secrets enable -path=secret kv-v2');
+  await until('the engine serves', () => bao.shell('bao read secret/config'));
   await shell(`cp ${bao.file} /etc/openbao/openbao.hcl`);
   await bao.shell(`echo '${SNAPSHOT_POLICY}' | bao policy write backup -`);
   await newServiceToken('168h');
@@ -154,7 +160,7 @@ drill(
   'it comes back from an older backup, and nothing else changes',
   async (recover) => {
     await backUp();
-    await bao.shell('bao kv delete secret/app/db');
+    await bao.shell('bao kv metadata delete secret/app/db');
     await put('secret/app/other', 'newer');
     await backUp();
     expect(await recover()).toMatch(/does not have this secret[^]*Type yes/);
@@ -170,12 +176,16 @@ drill('A folder or an engine is gone', 'the engine is enabled again, with its se
   expect([await get('secret/app/db'), await get('secret/mail/smtp')]).toEqual(['good', 'also-good']);
 });
 
-drill('A bad change', 'a restore takes it back, and can be undone', async (restore, undo) => {
+drill('A bad change', 'a restore takes it back, and can be undone', async (list, restore, dryRun, undo) => {
   await backUp();
   const time = new Date().toISOString();
   await put('secret/app/db', 'bad');
   await backUp();
   await put('secret/app/db', 'in-no-backup');
+
+  await list();
+  expect(await dryRun({ time })).toContain('secret/app/db');
+  expect(await get('secret/app/db')).toBe('in-no-backup');
 
   const screen = await restore({ time });
   expect(await get('secret/app/db')).toBe('good');
@@ -183,10 +193,18 @@ drill('A bad change', 'a restore takes it back, and can be undone', async (resto
   expect(await get('secret/app/db')).toBe('in-no-backup');
 });
 
+drill('Restore from a script', 'the current data is backed up, and then replaced', async (restore) => {
+  await backUp();
+  const time = new Date().toISOString();
+  await put('secret/app/db', 'bad');
+  expect(await restore({ time })).toMatch(/Backed up and verified: \S+-pre-restore-/);
+  expect(await get('secret/app/db')).toBe('good');
+});
+
 drill(
   '`latest` is refused',
   'the comparison names the secret in which the candidates differ',
-  async (compare) => {
+  async (showCandidates, compare) => {
     const { key: backup } = await backUp();
     await put('secret/app/db', 'discarded');
     await backUp();
@@ -197,18 +215,20 @@ drill(
       ([, candidate]) => candidate,
     );
     expect(restored).toBeDefined();
+    await expect(showCandidates()).rejects.toThrow('ended with 2');
     expect(await compare({ backup: restored ?? '', other })).toContain('~ secret/app/db');
     expect(await get('secret/app/db')).toBe('good');
   },
 );
 
-drill('Retention is held', 'accepting the newest backup ends the hold for good', async (accept) => {
+drill('Retention is held', 'accepting the newest backup ends the hold for good', async (list, accept) => {
   await bao.shell('bao secrets enable -path=old kv');
   for (const name of ['a', 'b', 'c']) await put(`old/${name}`, 'obsolete');
   await backUp();
   await bao.shell('bao secrets disable old');
   const { key: backup, held } = await backUp();
   expect(held).toMatchObject({ reason: 'EntriesLost' });
+  expect(await list()).toContain(backup);
   await accept({ backup });
   expect((await backUp()).held).toBeUndefined();
 });

@@ -1,4 +1,4 @@
-/** A machine that is set up as docs/servers/set-up.md says, for the commands of docs/servers/disasters.md. */
+/** A machine for the commands of docs/servers, with `backup-executor` and a stand-in for its systemd service. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readServerCommands } from '../../scripts/docs/disasters.ts';
@@ -6,6 +6,7 @@ import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { shellWord } from '../../src/base/shell.ts';
 import { EXECUTOR } from '../bundles.ts';
 import { ExecutorContainer, type CommandResult } from '../sandbox/executor-container.ts';
+import type { MinioServer } from '../servers/minio.ts';
 import type { ServerProgram } from '../servers/openbao.ts';
 import { KEYS } from '../servers/s3-server.ts';
 
@@ -17,10 +18,17 @@ export const [[PREPARATION = ''] = []] = PAGE.values();
 const UNIT = await readFile(join(import.meta.dirname, '../../docs/systemd/backup-executor.service'), 'utf8');
 const inUnit = (name: string): string => new RegExp(`^${name}=(.+)$`, 'm').exec(UNIT)?.[1] ?? '';
 
+/** Runs a command as the user of the service, or as root on a machine without that user. */
+const AS_SERVICE_USER = `setpriv --reuid=$(id -u ${inUnit('User')} 2>/dev/null || echo 0)`;
+
 /** Runs the service as systemd would: with nothing of the caller's environment, and with its output in the file `journal`. */
 const SYSTEMCTL = `#!/bin/sh
 [ "$*" = 'start backup-executor.service' ] &&
-  env -i sh -ac '. ${inUnit('EnvironmentFile')}; ${inUnit('ExecStart')}' </dev/null >/var/tmp/journal 2>&1 || exit 1`;
+  env -i sh -ac '. ${inUnit('EnvironmentFile')}; ${AS_SERVICE_USER} ${inUnit('ExecStart')}' </dev/null >/var/tmp/journal 2>&1 || exit 1`;
+
+const STORE_PORT = 9000;
+/** The address of the store on the machine, after {@link PageMachine.forwardStore}. */
+export const STORE_ENDPOINT = `http://127.0.0.1:${STORE_PORT}`;
 
 const STORE_KEYS = { AWS_ACCESS_KEY_ID: KEYS.accessKeyId, AWS_SECRET_ACCESS_KEY: KEYS.secretAccessKey };
 
@@ -54,6 +62,20 @@ export class PageMachine implements AsyncDisposable {
   async write(path: string, text: string): Promise<void> {
     await writeFile(join(this.#folder, 'next'), text);
     await this.container.run(['install', '-D', join(this.#folder, 'next'), path]);
+  }
+
+  /** Lets the machine reach MinIO at {@link STORE_ENDPOINT}. */
+  async forwardStore({ addressForContainers = '' }: MinioServer): Promise<void> {
+    const { hostname, port } = new URL(`http://${addressForContainers}`);
+    await this.startNode(
+      `net.createServer((one) => stream.pipeline(one, net.connect(${port}, '${hostname}'), one, () => {}))
+        .listen(${STORE_PORT}, '127.0.0.1')`,
+    );
+  }
+
+  /** Starts a script of Node in the background. It ends with the machine. */
+  async startNode(script: string): Promise<void> {
+    await this.container.run(['sh', '-c', '"$0" --eval "$1" >/dev/null 2>&1 &', pinnedNode(), script]);
   }
 
   /** Gives the service its secrets. The last line has no end, as some editors leave it. */
