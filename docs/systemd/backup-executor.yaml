@@ -6,6 +6,9 @@ address:
 ca-file: /etc/ssl/certs/openbao-ca.pem
 bucket: openbao-backups
 region: eu-central-1
+# For a store that is compatible with S3, such as MinIO:
+#endpoint: https://minio.example.com
+#use-path-style: true
 cluster: production
 # Unique to these servers. Change it in any copy of this file, such as on a test server.
 origin: production-1

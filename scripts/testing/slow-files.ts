@@ -49,6 +49,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/executor/standstill.test.ts': 8,
   'integration/executor/disasters.test.ts': 8,
   'integration/executor/no-login.test.ts': 1,
+  'integration/executor/set-up.test.ts': 3,
   'integration/clone/quickstart.test.ts': 7,
   'integration/clone/fresh-copy.test.ts': 'always',
   'integration/executor/backup-restore.test.ts': 'always',
