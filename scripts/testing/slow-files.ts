@@ -110,6 +110,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/operator/upgrade.test.ts': 6,
   'integration/e2e/operator/serving.test.ts': 6,
   'integration/e2e/operator/audit-restore.test.ts': 4,
+  'integration/e2e/manual/clusters.test.ts': 2,
   'integration/e2e/drills/namespace.test.ts': 5,
   'integration/e2e/drills/recover.test.ts': 4,
   'integration/e2e/drills/items.test.ts': 4,
