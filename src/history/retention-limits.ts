@@ -86,7 +86,8 @@ export function isCalendarOnly({ maxCount, maxAge, keep }: Limits): boolean {
 export function applyLimits(candidates: readonly Candidate[], limits: Limits, now: Date): Assessment[] {
   if (!hasLimit(limits)) return candidates.map(({ key }) => ({ key, reasons: ['NoLimit'] }));
   const groups = Map.groupBy(candidates, groupOf);
-  return [...groups.values()].flatMap((group) => assessGroup(group, limits, now));
+  const lastStart = candidates.reduce((last, { started }) => Math.max(last, started.getTime()), 0);
+  return [...groups.values()].flatMap((group) => assessGroup(group, lastStart, limits, now));
 }
 
 function groupOf({ kind, mayBeOnlyCopy, manifest }: Candidate): string {
@@ -95,7 +96,19 @@ function groupOf({ kind, mayBeOnlyCopy, manifest }: Candidate): string {
   return kind === 'manual' ? 'scheduled' : kind;
 }
 
-function assessGroup(group: readonly Candidate[], limits: Limits, now: Date): Assessment[] {
+/** The assessment of a backup that no other one displaces. Backups of other groups may still be newer. */
+function keptAsNewest({ key, started }: Candidate, lastStart: number): Assessment {
+  const details = { Newest: ', apart from those that cannot replace it' };
+  return { key, reasons: ['Newest'], ...(started.getTime() < lastStart && { details }) };
+}
+
+/** @param lastStart when the newest backup of all groups started, in milliseconds */
+function assessGroup(
+  group: readonly Candidate[],
+  lastStart: number,
+  limits: Limits,
+  now: Date,
+): Assessment[] {
   const counts = countDisplacing(group);
   const newest = group.filter((each) => counts.get(each) === 0);
   return group.map((candidate) => {
@@ -103,11 +116,11 @@ function assessGroup(group: readonly Candidate[], limits: Limits, now: Date): As
     const count = counts.get(candidate) ?? 0;
     const isThinned = isCalendarOnly(limits) && !candidate.kind.startsWith('pre-');
     const exceeds = isThinned ? 'is not the newest backup' : exceededLimit(candidate, count, limits, now);
-    if (count === 0) return { key, reasons: ['Newest'] };
+    if (count === 0) return keptAsNewest(candidate, lastStart);
     if (exceeds === undefined)
       return { key, reasons: [candidate.mayBeOnlyCopy ? 'ReplacedData' : 'WithinLimits'] };
     const newer = newest.find((each) => displaces(each, candidate))?.key;
-    return newer === undefined ? { key, reasons: ['Newest'] } : { key, reasons: [], exceeds, newer };
+    return newer === undefined ? keptAsNewest(candidate, lastStart) : { key, reasons: [], exceeds, newer };
   });
 }
 

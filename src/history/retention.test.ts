@@ -132,6 +132,14 @@ test('only backups that are older than the verified one are deleted or counted',
   expect(keys(undefined)).toEqual([]);
 });
 
+test('the last backup before an upgrade is not called the newest one once there are later backups', () => {
+  const manifests = [backup(50, 0), backup(40, 1, { kind: 'pre-upgrade' })];
+  expect(planOf({ manifests }, { maxCount: 1 }).keep).toMatchObject([
+    { key: '40@1', because: 'no other backup is newer, apart from those that cannot replace it' },
+    { key: '50@0', because: 'no other backup is newer' },
+  ]);
+});
+
 test('each decision has its reason', () => {
   const manifests = [backup(50, 0), backup(40, 1), backup(30, 9), backup(20, 10)];
   const withoutObject = [2, 0].map((age) => ({ key: `json@${age}`, modified: backup(1, age).finished }));

@@ -26,7 +26,11 @@ test.each<[string, Settings, string]>([
     { config: '/etc/bao.yaml' },
     'write into /etc/bao.yaml: accepted-backup: new.snap',
   ],
-  ['on the command line', {}, 'add --accepted-backup=new.snap, or set BACKUP_ACCEPTED, from now on'],
+  [
+    'on the command line',
+    {},
+    'add --accepted-backup=new.snap to the next backup, or set BACKUP_ACCEPTED for it',
+  ],
 ])('%s a hold explains how to accept it there', (_where, settings, how) => {
   expect(explain(held, settings)).toContain(how);
 });

@@ -108,5 +108,5 @@ function howToAccept(
   if (jobName !== undefined)
     return `run: kubectl annotate openbaocluster ${cluster} --namespace=${namespace} --overwrite ${shellWord(`openbao.org/${flag}=${key}`)}`;
   if (config !== undefined) return `write into ${config}: ${flag}: ${key}`;
-  return `add ${shellWord(`--${flag}=${key}`)}, or set ${env}, from now on`;
+  return `add ${shellWord(`--${flag}=${key}`)} to the next backup, or set ${env} for it`;
 }
