@@ -89,7 +89,8 @@ export function nextSteps(
     ...(hasTakenOver
       ? []
       : [
-          '    If that backup reports a break, it lists what differs, and the command that ends it.',
+          '    That backup may report lost data, because the restore went back in time. It then lists what',
+          '    differs, and prints the command that accepts this data.',
           "  If this was a test, never back them up into the cluster's folder. latest is refused there",
           "    until the cluster's next backup. Next time, add --test.",
         ]),
