@@ -6,8 +6,8 @@ export function conditionsPage(made: string): string {
   return [
     '# Conditions and events',
     made,
-    'A reason never changes its name, so programs can compare it. Messages are for people, and may change.',
-    '```sh\nkubectl describe openbaocluster bao\n```',
+    '`kubectl describe` shows the conditions and events of a resource. A reason never changes its name, so ' +
+      'programs can compare it. Messages are for people, and may change.',
     '## OpenBaoCluster',
     ...sections(CLUSTER_CONDITIONS),
     '## OpenBaoRestore',
