@@ -1,5 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { beforeAll, describe, expect, test } from '@jest/globals';
+import { examplesFor, linesNotPrinted } from '../../scripts/docs/examples.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
 import type { ReportedResult } from '../../src/api/report.ts';
 import { Storage } from '../../src/reader/testing/storage.ts';
@@ -198,6 +199,20 @@ describe.each<[ServerProgram, string, number]>([
         : 'vault operator rekey && vault operator rotate',
     );
   });
+});
+
+test('a restore of a backup from before a rekey prints the plan that the manual shows', async () => {
+  await using server = await start({ port: 8700, shares: [2, 3] });
+  await backUp(server);
+  await rekey(server, 'bao operator rotate-keys', server.keys);
+  await fileWith('old-keys.txt', server.keys.join('\n'));
+  const examples = examplesFor(import.meta.filename);
+  const example = examples.take('docs/reference/keys-after-a-restore.md', 'Try the keys first');
+  const store = 'BACKUP_PROVIDER=file BACKUP_BUCKET=$PWD BACKUP_CLUSTER=at-8700';
+  const script = example.script.replace('backup-executor', `${store} ${pinnedNode()} ${EXECUTOR}`);
+  const output = await server.shell(`cd ${folder().address}; ${script}`);
+  expect(linesNotPrinted(example, output.replaceAll('at-8700', 'bao'))).toEqual([]);
+  expect(examples.left()).toEqual([]);
 });
 
 test('RST-2: a backup from before a migration between two transit keys comes back by the printed steps', async () => {

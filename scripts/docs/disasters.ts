@@ -1,37 +1,27 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { examplesIn, parseExamples, type Example } from './examples.ts';
 
-const readPage = (path: string): Promise<string> =>
-  readFile(join(import.meta.dirname, '../../docs', path), 'utf8');
+const SERVERS_PAGE = 'docs/servers/disasters.md';
 
-/** The one disaster whose commands stand in docs/outage/rebuild.md. */
-const CAME_BACK_EMPTY = 'The cluster came back empty';
+/** The folder whose tests type the disasters in Kubernetes, as the pages name it. */
+const DRILLS = 'integration/e2e/drills';
 
-/** A disaster in Kubernetes: a main section of docs/outage/disasters.md that has commands of its own. */
-export interface Disaster {
-  /** Its heading. */
-  readonly title: string;
-  /** Its first `sh` block. */
-  readonly script: string;
-  /** The number of commands in that block. */
+/** A disaster in Kubernetes: an example that the manual assigns to the drills, one for each section. */
+export interface Disaster extends Example {
+  /** The number of its commands. */
   readonly commands: number;
 }
 
-/** Reads the disasters, in the order of the page's tables. */
-export async function readDisasters(): Promise<Disaster[]> {
-  const sectionsOf = async (path: string): Promise<string[]> =>
-    (await readPage(path)).split(/^## /m).slice(1);
-  const sections = [
-    ...(await sectionsOf('outage/disasters.md')),
-    ...(await sectionsOf('outage/rebuild.md')).filter((section) => section.startsWith(CAME_BACK_EMPTY)),
-  ];
-  return sections.flatMap((withSubsections) => {
-    const [section = ''] = withSubsections.split(/^### /m);
-    const script = /^```sh\n(.*?)^```$/ms.exec(section)?.[1];
-    if (script === undefined) return [];
-    const lines = script.replaceAll('\\\n', '').trim().split('\n');
-    return [{ title: section.slice(0, section.indexOf('\n')), script, commands: lines.length }];
-  });
+/** Reads the disasters, in the order of the tables in docs/outage/disasters.md. */
+export function readDisasters(): Disaster[] {
+  return ['docs/outage/disasters.md', 'docs/outage/rebuild.md']
+    .flatMap(examplesIn)
+    .filter(({ typedBy }) => typedBy === DRILLS)
+    .map((example) => ({
+      ...example,
+      commands: example.script.replaceAll('\\\n', '').trim().split('\n').length,
+    }));
 }
 
 /** The section of docs/servers/disasters.md whose commands need three machines: integration/quorum.test.ts runs them. */
@@ -45,16 +35,19 @@ export const NO_LOGIN_SECTION = 'No login works';
 
 /** Reads the text of docs/servers/disasters.md, by the title of the page or of each main section. */
 export async function readServerSections(): Promise<Map<string, string>> {
-  const sections = (await readPage('servers/disasters.md')).split(/^##? /m).slice(1);
+  const page = await readFile(join(import.meta.dirname, '../..', SERVERS_PAGE), 'utf8');
+  const sections = page.split(/^##? /m).slice(1);
   return new Map(sections.map((section) => [section.slice(0, section.indexOf('\n')), section]));
 }
 
-/** Reads the `sh` blocks of each of {@link readServerSections}. */
+/** Reads the commands of each of {@link readServerSections}, except those that the page marks as not typed. */
 export async function readServerCommands(): Promise<Map<string, string[]>> {
   return new Map(
     [...(await readServerSections())].map(([title, section]) => [
       title,
-      [...section.matchAll(/```sh\n(.*?)```/gs)].map(([, script = '']) => script),
+      parseExamples(SERVERS_PAGE, section)
+        .filter(({ notTyped }) => notTyped === undefined)
+        .map(({ script }) => script),
     ]),
   );
 }

@@ -113,6 +113,8 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/operator/audit-restore.test.ts': 4,
   'integration/e2e/manual/clusters.test.ts': 2,
   'integration/e2e/drills/namespace.test.ts': 5,
+  'integration/e2e/manual/restore.test.ts': 7,
+  'integration/e2e/manual/recover.test.ts': 8,
   'integration/e2e/drills/recover.test.ts': 4,
   'integration/e2e/drills/items.test.ts': 4,
   'integration/e2e/drills/locked-out.test.ts': 3,

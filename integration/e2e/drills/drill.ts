@@ -1,7 +1,11 @@
 import { appendFile, mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { expect } from '@jest/globals';
 import { VERSIONS } from '../../../emulators/versions.ts';
 import { readDisasters } from '../../../scripts/docs/disasters.ts';
+import { linesNotPrinted, type Example } from '../../../scripts/docs/examples.ts';
+import { shellWord } from '../../../src/base/shell.ts';
+import { typeExample, type Differences } from '../harness/manual.ts';
 import type { Terminal, Typing } from '../harness/terminal.ts';
 
 /** One line of JSON for each drill that has passed. The times of disasters in docs/reference/performance.md come from here. */
@@ -14,6 +18,9 @@ export interface DrillOptions extends Typing {
   /** For a first command that fails and names a cause: fixes it before the other commands run. */
   readonly repair?: (output: string) => Promise<void>;
 }
+
+/** The random namespace of a drill, in whose place the page shows `default`. */
+const TEST_NAMESPACE = /\b(?:drill-[a-z]+|locked-out)-[\da-f]{8}\b/g;
 
 const CONFIRMATIONS = [
   [/Type yes\b/, 'yes'],
@@ -36,27 +43,56 @@ export async function drill(terminal: Terminal, title: string, options: DrillOpt
   return output;
 }
 
-/** Runs the commands of a section without recording a time, for a variant of its disaster. */
+/**
+ * Runs the commands of a section without recording a time, for a variant of its disaster.
+ * @throws if they fail, or do not print the output that the section shows
+ */
 export async function runSection(
   terminal: Terminal,
   title: string,
   options: Omit<DrillOptions, 'verify'>,
 ): Promise<{ readonly commands: number; readonly output: string }> {
-  const disaster = (await readDisasters()).find((section) => section.title === title);
+  const disaster = readDisasters().find(({ section }) => section === title);
   if (disaster === undefined)
     throw new Error(`docs/outage/disasters.md has no section "${title}" with commands`);
-  const script = await diagnose(terminal, disaster.script, options.repair);
+  const { script, diagnosis } = await diagnose(terminal, disaster.script, options.repair);
   const { code, output } = await terminal.type(script, { replies: CONFIRMATIONS, ...options });
   if (code !== 0) throw new Error(`the commands of "${title}" ended with ${code}:\n${output}`);
+  const printed = (diagnosis + output).replaceAll(TEST_NAMESPACE, 'default');
+  expect({ printed, missing: linesNotPrinted(disaster, printed) }).toEqual({ printed, missing: [] });
   return { commands: disaster.commands, output };
 }
 
-/** Runs the first command if it is a diagnosis, and returns the commands that are left. */
-async function diagnose(terminal: Terminal, script: string, repair: DrillOptions['repair']): Promise<string> {
-  if (repair === undefined) return script;
+/** Runs the first command if it is a diagnosis, and returns its output and the commands that are left. */
+async function diagnose(
+  terminal: Terminal,
+  script: string,
+  repair: DrillOptions['repair'],
+): Promise<{ readonly script: string; readonly diagnosis: string }> {
+  if (repair === undefined) return { script, diagnosis: '' };
   const [first = '', ...rest] = script.split('\n');
   const { code, output } = await terminal.type(first);
   if (code === 0) throw new Error(`\`${first}\` has found nothing:\n${output}`);
   await repair(output);
-  return rest.join('\n');
+  return { script: rest.join('\n'), diagnosis: output };
+}
+
+/** How {@link typeAndConfirm} runs. Without `replies`, it confirms what the plugin asks about the cluster `bao`. */
+export interface ExampleOptions extends Omit<Differences, 'replace'> {
+  /** Puts an ID, a name or a time of this run in place of the page's. */
+  readonly replace?: readonly [inPage: RegExp, text: string];
+  /** Types the commands in the shell of `kubectl openbao login`. */
+  readonly isInLogin?: boolean;
+}
+
+/** {@link typeExample} for the pages about outages, whose commands ask before they write. */
+export function typeAndConfirm(
+  terminal: Terminal,
+  namespace: string,
+  example: Example,
+  { replace, isInLogin = false, ...differences }: ExampleOptions = {},
+): Promise<string> {
+  const commands = replace === undefined ? example.script : example.script.replace(...replace);
+  const script = isInLogin ? `kubectl openbao login -- bash -ec ${shellWord(commands)}` : commands;
+  return typeExample(terminal, namespace, { ...example, script }, { replies: CONFIRMATIONS, ...differences });
 }

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { examplesFor } from '../../../scripts/docs/examples.ts';
 import { PersistentVolumeClaim, Pod } from '../../../src/kube/kinds.ts';
 import { PersistentVolume } from '../../../src/kubectl/rescue/survey.ts';
 import { isReady, serverOf } from '../../../src/model/members.ts';
@@ -10,7 +11,7 @@ import { TestNamespace } from '../harness/namespace.ts';
 import { killProgram, nodeOf, onNode } from '../harness/node.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
-import { drill } from './drill.ts';
+import { drill, typeAndConfirm, type ExampleOptions } from './drill.ts';
 
 /** A user that the image does not know, as on OpenShift. */
 const podSecurityContext = { runAsUser: 1_000_680_000, runAsGroup: 0, fsGroup: 1_000_680_000 };
@@ -23,11 +24,17 @@ const bao = shared(async () => {
   return ManagedCluster.start(space(), 'bao', { replicas: 3, podSecurityContext, backup });
 });
 
+const examples = examplesFor(import.meta.filename);
+const type = (page: string, heading: string, options?: ExampleOptions) =>
+  typeAndConfirm(terminal(), space().name, examples.take(`docs/outage/${page}.md`, heading), options);
+
 /** The PersistentVolumes that the last rescue has kept. */
 let disks: readonly string[] = [];
 
 const refTo = (name: string) => ({ namespace: space().name, name });
 const claimOf = (pod: string) => space().client.get(PersistentVolumeClaim, refTo(volumeOf(pod)));
+const untilQuorumLost = () =>
+  untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'QuorumLost' });
 const inPod = (pod: string, script: string) =>
   space().kubectl('exec', pod, '--', 'sh', '-ec', `cd /openbao/data; ${script}`);
 
@@ -48,6 +55,13 @@ async function corrupt(name: string): Promise<void> {
   await inPod(name, 'mv vault.db vault.db.intact; head -c 65536 /dev/urandom >vault.db; chmod 600 vault.db');
   await killProgram(await space().until(Pod, name, 'exists', () => true));
   await space().until(Pod, name, 'crashes', (pod) => serverOf(pod)?.lastState?.terminated?.exitCode === 1);
+}
+
+/** Leaves only `bao-1` with data, and returns the operator's message about that. */
+async function loseTwoVolumes(): Promise<string | undefined> {
+  await space().kubectl('delete', 'pvc', 'data-bao-0', 'data-bao-2', '--wait=false');
+  await space().kubectl('delete', 'pod', 'bao-0', 'bao-2', '--ignore-not-found');
+  return (await untilQuorumLost()).message;
 }
 
 async function untilStatusShows(command: string): Promise<void> {
@@ -89,13 +103,7 @@ test('DRILL-4: a member with a corrupt volume gets a new one, and all the data',
 test('DRILL-5: the survivor of a lost quorum brings the cluster back with its last write', async () => {
   expect(await terminal().type('kubectl openbao backup --wait')).toEqual(succeeds());
   await writeToAll('in no backup');
-  await space().kubectl('delete', 'pvc', 'data-bao-0', 'data-bao-2', '--wait=false');
-  await space().kubectl('delete', 'pod', 'bao-0', 'bao-2', '--ignore-not-found');
-  const { message } = await untilCondition(space(), 'bao', {
-    type: 'Stalled',
-    status: 'True',
-    reason: 'QuorumLost',
-  });
+  const message = await loseTwoVolumes();
   expect(message).toContain('bao-0 is empty, bao-2 is empty. bao-1 still has the data');
   await untilStatusShows('kubectl openbao rescue');
 
@@ -113,12 +121,31 @@ test('DRILL-5: the survivor of a lost quorum brings the cluster back with its la
   expect(await inPod('bao-1', 'ls')).not.toContain('before-rescue');
 });
 
+test('a rescue prints what the manual shows, and its undo discards what was written since', async () => {
+  expect(await terminal().type('kubectl openbao backup --wait')).toEqual(succeeds());
+  await writeToAll('before the rescue');
+  await loseTwoVolumes();
+  await untilStatusShows('kubectl openbao rescue');
+  await type('disasters', 'First steps');
+  const output = await type('quorum', 'Rescue the cluster');
+  await expectSecret('before the rescue');
+  await writeToAll('after the rescue');
+
+  const copy = /before-rescue-\d+/;
+  await type('quorum', 'Undo a rescue', { replace: [copy, copy.exec(output)?.[0] ?? ''] });
+  await untilQuorumLost();
+  await type('quorum', 'An old disk returns');
+  expect(await terminal().type('kubectl openbao rescue --yes')).toEqual(succeeds());
+  await expectSecret('before the rescue');
+}, 600_000);
+
 test('RESCUE-2: lost members are detached from their disks, which are kept, also if the terminal closes', async () => {
   await writeToAll('before the crash');
   const lost = ['bao-0', 'bao-2'];
   disks = await Promise.all(lost.map(async (pod) => (await claimOf(pod))?.spec?.volumeName ?? ''));
   await Promise.all(lost.map(corrupt));
-  const command = 'kubectl openbao rescue --yes --lost=bao-0,bao-2';
+  const { script } = examples.take('docs/outage/quorum.md', 'Members that still have a volume');
+  const command = `${script.trim()} --yes`;
   expect(await terminal().type(command, { closeAt: /bao-1: copied/ })).toMatchObject({ code: null });
   expect(await terminal().type(command)).toMatchObject({ code: 0 });
   await expectSecret('before the crash');
@@ -191,3 +218,5 @@ test('RESCUE-8: if new volumes have the old data, the survivor is not split off,
   const spec = { persistentVolumeReclaimPolicy: 'Delete' };
   for (const name of replaced) await space().client.patch(PersistentVolume, { name }, { spec });
 });
+
+test('all examples are typed', () => expect(examples.left()).toEqual([]));
