@@ -146,6 +146,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/operator/api-address.test.ts': 2,
   'integration/e2e/operator/external-certificate.test.ts': 3,
   'integration/e2e/operator/pinned-images.test.ts': 4,
+  'integration/e2e/manual/upgrading.test.ts': 4,
   'integration/e2e/shortest.test.ts': 5,
   'integration/e2e/chart.test.ts': 6,
   'integration/e2e/default-version.test.ts': 7,
