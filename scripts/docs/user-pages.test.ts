@@ -1,0 +1,51 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { surfaceOfCommands } from '../release/surface-commands.ts';
+import { examplesIn, USER_PAGES } from './examples.ts';
+
+const ROOT = join(import.meta.dirname, '../..');
+const examples = USER_PAGES.flatMap(examplesIn);
+
+test('each block of commands names the test that types it, or says why none does', () => {
+  const unassigned = examples.filter(
+    ({ typedBy, notTyped }) =>
+      notTyped === undefined && (typedBy === undefined || !existsSync(join(ROOT, typedBy))),
+  );
+  expect(examples.length).toBeGreaterThan(100);
+  expect(unassigned.map(({ page, section }) => `${page}: ${section}`)).toEqual([]);
+});
+
+/** A call of one of our programs, up to the end of the command or to a `--` that starts another. */
+const CALL =
+  /(?<=^|[(|&;] *|sudo |-- |=\S+ )(backup-executor|kubectl openbao) ([^\n|&;#)]*?)(?= -- |[\n|&;#)])/gm;
+
+/** The commands and flags in a script that our programs do not have. */
+function unknownIn(script: string, known: ReadonlySet<string>): string[] {
+  const joined = script.replaceAll('\\\n', ' ').replaceAll(/^ +/gm, '');
+  return [...joined.matchAll(CALL)].flatMap(([, program = '', line = '']) => {
+    const [, first = '', second = ''] = /^(\S+)(?: +(\w\S*))?/.exec(line) ?? [];
+    // Commander and the completion add these themselves.
+    if (/^(help|complete|--help|--version)$/.test(first)) return [];
+    const command = [`${program} ${first} ${second}`, `${program} ${first}`].find((name) => known.has(name));
+    if (command === undefined) return [`${program} ${first}`];
+    const flags = line.match(/(?<= )--?[a-z][\w-]*/g) ?? [];
+    return flags
+      .filter(
+        (flag) => flag !== '--help' && ![command, program].some((owner) => known.has(`${owner} ${flag}`)),
+      )
+      .map((flag) => `${command} ${flag}`);
+  });
+}
+
+test('our programs have each command and flag in the blocks, also in those that no test types', async () => {
+  const known = new Set((await surfaceOfCommands()).map((line) => line.replace(/: \w+$/, '')));
+  expect(unknownIn('kubectl openbao seal-key save \\\n --flie x\nbackup-executor bakup\n', known)).toEqual([
+    'kubectl openbao seal-key save --flie',
+    'backup-executor bakup',
+  ]);
+  const unknown = examples.flatMap(({ page, script }) =>
+    unknownIn(script, known).map((name) => `${page}: ${name}`),
+  );
+  expect(unknown).toEqual([]);
+});
