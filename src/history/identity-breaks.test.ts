@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { findBreaks } from './breaks.ts';
+import type { Break } from './history.ts';
 import { historyOf, type MarkedBackup } from './testing/past.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
@@ -64,19 +65,28 @@ test('a message names the first such backup and the last good one, so that it st
   expect(findClusterLoss(days.slice(0, 3))?.message).toBe(message);
 });
 
-test.each([
-  ['a log that has grown past its old end has not brought the data back', ['A 700', 'A 310', 'A 710']],
-  ['nor has one with half of the entries', ['A 700', 'A 710 40', 'A 720 60']],
-  ['another cluster that 0.1.0 has backed up', ['A 700 old', 'B 40 old', 'B 50', 'B 60']],
-  ['a restore of another cluster that has no record', ['B 40', 'B 41 pre-restore', 'A 300', 'A 310']],
+test.each<[string, Break['kind'], string[]]>([
+  [
+    'a log that has grown past its old end has not brought the data back',
+    'LogWentBack',
+    ['A 700', 'A 310', 'A 710'],
+  ],
+  ['nor has one with half of the entries', 'EntriesLost', ['A 700', 'A 710 40', 'A 720 60']],
+  ['another cluster that 0.1.0 has backed up', 'OtherCluster', ['A 700 old', 'B 40 old', 'B 50', 'B 60']],
+  [
+    'a restore of another cluster that has no record',
+    'OtherCluster',
+    ['B 40', 'B 41 pre-restore', 'A 300', 'A 310'],
+  ],
   [
     'the latest backup, restored after an older one without a record',
+    'LogWentBack',
     ['A 700', 'A 310', 'A 320 pre-restore', 'A 701'],
   ],
-  ['nor have new entries', ['A 700', 'A 710 40', 'A 720 95']],
-  ['a cluster that comes back from an older backup', ['A 500', 'A 700', 'B 40', 'A 510']],
-])('%s', (_what, days) => {
-  expect(found(days)).toBeDefined();
+  ['new entries do not end a reported loss', 'EntriesLost', ['A 700', 'A 710 40', 'A 720 95']],
+  ['a cluster that comes back from an older backup', 'OtherCluster', ['A 500', 'A 700', 'B 40', 'A 510']],
+])('%s: %s', (_what, kind, days) => {
+  expect(findClusterLoss(days.map((text, day) => backup(day, text)))?.kind).toBe(kind);
 });
 
 test.each([
