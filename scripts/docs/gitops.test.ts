@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { OpenBaoTenant } from '../../src/api/tenant.ts';
 import type { OpenBaoRestore } from '../../src/api/restore.ts';
-import type { Condition } from '../../src/api/condition.ts';
+import type { ConditionState } from '../../src/api/condition.ts';
 import type { Stored } from '../../src/kube/object.ts';
 import { statusAfter } from '../../src/controller/restore/reconcile.ts';
 import { statusOf } from '../../src/provisioner/tenant.ts';
@@ -14,7 +14,7 @@ interface Watched {
   readonly spec?: object | undefined;
   readonly status?: {
     readonly observedGeneration?: number;
-    readonly conditions?: readonly Partial<Condition>[];
+    readonly conditions?: readonly Partial<ConditionState>[];
   };
 }
 

@@ -1,7 +1,6 @@
 import { globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { EVENTS } from '../../src/api/events.ts';
 import { FAILURES } from '../../src/base/failure.ts';
 import { REPORT_LOST } from '../../src/health/job-outcome.ts';
 
@@ -11,17 +10,6 @@ const ROOT = join(import.meta.dirname, '../..');
 const CODE = /code(?:: | = )'([a-z-]+)'/g;
 
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
-
-/** How the controller records an event whose reason is not that of a condition. */
-const EVENT = /type: '(?:Normal|Warning)',\s+reason: '(\w+)'/g;
-
-test('the reference explains every event', () => {
-  const code = globSync('src/controller/**/*.ts', { cwd: ROOT }).filter((file) => !file.endsWith('.test.ts'));
-  const events = new Set(code.flatMap((file) => [...read(file).matchAll(EVENT)].map(([, name]) => name)));
-  expect([...events, 'RestoreCompleted', 'RestoreFailed', 'RestoreUnknown'].sort()).toEqual(
-    Object.keys(EVENTS).sort(),
-  );
-});
 
 /** The pages that people read, by their paths. */
 const pages = globSync('{*,docs/**/*}.md', { cwd: ROOT });

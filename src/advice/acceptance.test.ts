@@ -37,7 +37,9 @@ test.each([
 test('what only a copy still has is listed too, since the same annotation accepts it', () => {
   const own = { what: 'a PKI engine', engine: 'c0ffee00', backup: 'kqzmtbxw' };
   const retentionHeld = { ...HELD_FOR_TWO, losses: [...HELD_FOR_TWO.losses, own] };
-  const copies = [{ name: 'offsite', target: '', reason: 'CopyRetentionHeld', message: '', retentionHeld }];
+  const copies = [
+    { name: 'offsite', target: '', reason: 'CopyRetentionHeld' as const, message: '', retentionHeld },
+  ];
   const lines = linesOf({ retentionHeld: HELD_FOR_TWO, copies });
   expect(lines?.filter((line) => line.startsWith('- '))).toHaveLength(3);
   expect(lines?.slice(-2)).toEqual([`${compare('kqzmtbxw')} --copy=offsite`, ACCEPT]);

@@ -1,6 +1,7 @@
 /** All advice on a cluster: what needs attention, and what is only worth a hint. */
 import { isInitProgressing } from '../api/cluster/init-from.ts';
 import { blockingStall, reportsOutage, type Condition } from '../api/condition.ts';
+import type { ConditionType, Reason } from '../api/reasons.ts';
 import { retentionWarnings } from '../api/retention.ts';
 import { EMERGENCY_LOGIN } from '../model/emergency-login.ts';
 import { isFinal } from '../seal-keys/rotation.ts';
@@ -106,7 +107,7 @@ export function hintsFor(subject: Subject, needsAttention: boolean): Advice[] {
 }
 
 /** Until `spec.initFrom` has restored the data, members are not ready and no backup is made. */
-function adviceBeforeData(init: Condition, subject: Subject): Advice[] {
+function adviceBeforeData(init: Condition<'Initialized'>, subject: Subject): Advice[] {
   const stalled = conditionOf(subject, 'Stalled', 'True');
   const cannotStart = subject.members.filter(({ problem }) => problem !== undefined);
   return [
@@ -117,7 +118,7 @@ function adviceBeforeData(init: Condition, subject: Subject): Advice[] {
 }
 
 /** Reasons of `Stalled` with which a member may have the last copy of the data or, for `NeedsAttention`, of the seal key. */
-const DATA_AT_RISK: ReadonlySet<string | undefined> = new Set([
+const DATA_AT_RISK: ReadonlySet<Reason<'Stalled'> | undefined> = new Set([
   'QuorumLost',
   'LastCopy',
   'OldVolume',
@@ -140,10 +141,10 @@ function adviceOnCluster(subject: Subject, lacksSealKey: boolean): Advice[] {
   // These conditions only follow from the problems above or from an outage, if there are any.
   if (onStall.length + onMembers.length > 0 || reportsOutage(subject.status))
     return [...onStall, ...onMembers];
-  return ['Ready', 'OperatorAccess'].flatMap((type) => adviceIfLasting(type, subject));
+  return (['Ready', 'OperatorAccess'] as const).flatMap((type) => adviceIfLasting(type, subject));
 }
 
-function adviceIfLasting(type: string, subject: Subject): Advice[] {
+function adviceIfLasting(type: ConditionType, subject: Subject): Advice[] {
   const condition = conditionOf(subject, type, 'False');
   return ageOf(condition?.lastTransitionTime, subject) > GRACE_PERIOD
     ? adviceOnCondition(condition, subject)
@@ -151,7 +152,7 @@ function adviceIfLasting(type: string, subject: Subject): Advice[] {
 }
 
 /** Of two kinds of data, only a person knows which is right. */
-function adviceOnStall(stall: Condition | undefined, subject: Subject): Advice[] {
+function adviceOnStall(stall: Condition<'Stalled'> | undefined, subject: Subject): Advice[] {
   if (stall?.reason === 'BackupAhead') return adviceOnBackupAhead(stall.message, subject);
   if (isForCertificate(stall, subject)) return [];
   const advice = adviceOnCondition(stall, subject);
@@ -165,7 +166,7 @@ function adviceOnStall(stall: Condition | undefined, subject: Subject): Advice[]
 }
 
 /** Whether a refused certificate is the cause of a stall. Its own condition says the same, and also what members do meanwhile. */
-function isForCertificate(stall: Condition | undefined, subject: Subject): boolean {
+function isForCertificate(stall: Condition<'Stalled'> | undefined, subject: Subject): boolean {
   if (stall?.reason !== 'NeedsAttention') return false;
   const [cause = stall.message] = stall.message.split(' (config)');
   return conditionOf(subject, 'CertificatesValid', 'False')?.message.includes(cause) === true;

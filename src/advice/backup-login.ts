@@ -1,3 +1,4 @@
+import type { Reason } from '../api/reasons.ts';
 import { authPathOf, OWN_AUTH_PATH, subjectOf, type BackupLogin } from '../model/backup-login.ts';
 import type { ClusterNames } from '../model/names.ts';
 import { action, type Action } from './actions.ts';
@@ -14,7 +15,7 @@ export interface LoginInput {
 }
 
 /** Reasons of `BackupReady` that {@link actionsToFixLogin} has actions for. */
-export const LOGIN_REASONS: readonly string[] = [
+export const LOGIN_REASONS: readonly Reason<'BackupReady'>[] = [
   'IssuerMismatch',
   'LoginRefused',
   'PolicyMissing',
@@ -28,15 +29,15 @@ const WRITE_POLICY = action('writeBackupPolicy', {});
 export const FIX_BY_TOKEN = `With the token of an administrator, the operator sets up the login of backups at auth/${OWN_AUTH_PATH}, and changes no login of others`;
 
 /** Whether the operator is to repair a login. Only a role that the user has named is theirs to write; its auth method may be that of others. */
-export function isFixedByToken(reason: string, { backup, checkedAt }: LoginInput): boolean {
+export function isFixedByToken(reason: Reason<'BackupReady'>, { backup, checkedAt }: LoginInput): boolean {
   if (checkedAt === undefined) return false;
   if (checkedAt === OWN_AUTH_PATH || reason === 'IssuerMismatch') return true;
-  const isAboutRole = ['RoleMissing', 'SubjectMismatch'].includes(reason);
+  const isAboutRole = reason === 'RoleMissing' || reason === 'SubjectMismatch';
   return backup.authPath === undefined && (backup.jwtAuthRole === undefined || !isAboutRole);
 }
 
 /** What an administrator of OpenBao does, once, about one of {@link LOGIN_REASONS}. */
-export function actionsToFixLogin(reason: string, input: LoginInput): Action[] {
+export function actionsToFixLogin(reason: Reason<'BackupReady'>, input: LoginInput): Action[] {
   const { names, backup, checkedAt } = input;
   if (isFixedByToken(reason, input)) {
     const { cluster } = names;

@@ -1,5 +1,6 @@
 import type { UnusableSecret } from '../api/cluster/status.ts';
 import type { Condition } from '../api/condition.ts';
+import type { ConditionType, Reason } from '../api/reasons.ts';
 import type { Component } from '../model/names.ts';
 import { action, type Action, type SecretPurpose } from './actions.ts';
 import type { Advice } from './advice.ts';
@@ -57,7 +58,9 @@ const replaceOldVolumes: Fix = (subject) => {
 };
 
 /** What to do, in this order, by the reason of a condition. */
-const FIXES: Readonly<Record<string, readonly Fix[]>> = {
+type Fixes<Type extends ConditionType> = Readonly<Partial<Record<Reason<Type>, readonly Fix[]>>>;
+
+const FIXES: Fixes<ConditionType> = {
   NeedsAttention: [edit],
   ScheduleNotValid: [edit],
   ChangedTooLate: [edit],
@@ -91,7 +94,7 @@ const FIXES: Readonly<Record<string, readonly Fix[]>> = {
 };
 
 /** Overrides for external servers. */
-const EXTERNAL_FIXES: typeof FIXES = {
+const EXTERNAL_FIXES: Fixes<ConditionType> = {
   NoLeader: [edit],
   NotOpenBao: [edit],
   WrongServerName: [edit],
@@ -104,7 +107,7 @@ const EXTERNAL_FIXES: typeof FIXES = {
 };
 
 /** For `BackupRestorable`, whose reasons have other fixes than those with the same name above. */
-const REHEARSAL_FIXES: typeof FIXES = {
+const REHEARSAL_FIXES: Fixes<'BackupRestorable'> = {
   BackupDamaged: [backUp, rehearse],
   AuditDeviceMisfit: [backUp, edit],
   OlderBackupDamaged: [rehearse],

@@ -28,7 +28,7 @@ export function initOffer({ candidates = [], moreCandidates }: InitChoice, { nam
 
 /** What a cluster waits for while a person has to name its first backup. Only a backup that is not listed needs a placeholder. */
 export function adviceOnInitChoice(
-  { reason, message: cause }: Pick<Condition, 'reason' | 'message'>,
+  { reason, message: cause }: Pick<Condition<'Initialized'>, 'reason' | 'message'>,
   choice: InitChoice,
   waiting: Waiting,
 ): Advice {

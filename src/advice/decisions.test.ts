@@ -3,7 +3,11 @@ import { retentionFinding } from './decisions.ts';
 
 describe('retention', () => {
   const lastSuccess = { key: 'k2', kind: 'scheduled', bytes: 1, time: '2026-01-02T03:00:10Z' };
-  const retentionHeld = { reason: 'OtherCluster', message: 'k2 is from another cluster', backup: 'k2' };
+  const retentionHeld = {
+    reason: 'OtherCluster' as const,
+    message: 'k2 is from another cluster',
+    backup: 'k2',
+  };
   const names = { namespace: 'team', cluster: 'bao' };
 
   test('RET-3: is held until the backup with other data is accepted, by the command in the message', () => {

@@ -1,8 +1,7 @@
 /** The conditions that leave a decision about backups to a person. The operator and the plugin both describe them from `status.backup`. */
-import type { Condition } from '../api/condition.ts';
+import type { Condition, Finding } from '../api/condition.ts';
 import { hasSeveralPredecessors, successorBackup, type BackupStatus } from '../health/history.ts';
 import { BACKUPS_INTACT, isRecentLoss, type Loss } from '../health/intact.ts';
-import type { Finding } from '../kube/conditions.ts';
 import type { ClusterNames } from '../model/names.ts';
 import { acceptanceOffer, remarkOnKeepLostFor } from './acceptance.ts';
 import { action } from './actions.ts';
@@ -42,7 +41,7 @@ export function retentionFinding(
       ? `${cause}. If those backups are no longer needed, ${run}`
       : `${cause}. ${kept}. ${remarkOnKeepLostFor(retentionHeld)}If its data is right, ${run}`;
   const message = conditionMessage({ says, ...offer }, namespace);
-  return [{ type, status: 'True', reason: reason as Finding['reason'], message }];
+  return [{ type, status: 'True', reason, message }];
 }
 
 /** Whether backups of an earlier cluster with this name wait for a decision. */

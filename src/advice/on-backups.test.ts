@@ -7,7 +7,7 @@ import { adviceSubject } from './subject.ts';
 test('after a change of the bucket, status still names an open hold, with its losses and the command that accepts it', () => {
   const losses = [{ what: 'an engine is gone', engine: 'a1' }];
   const retentionHeld = {
-    reason: 'EntriesLost',
+    reason: 'EntriesLost' as const,
     message: 'data is lost',
     backup: 'k2',
     lastGood: 'k1',

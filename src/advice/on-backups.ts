@@ -43,7 +43,7 @@ export function adviceOnRuns(subject: Subject): Advice[] {
   return hasLeader && !isUndecided ? adviceOnCondition(health, subject) : [];
 }
 
-function adviceOnUnready(unready: Condition, subject: Subject): Advice[] {
+function adviceOnUnready(unready: Condition<'BackupReady'>, subject: Subject): Advice[] {
   if (LOGIN_REASONS.includes(unready.reason)) return [adviceOnLogin(unready, subject)];
   // The advice on images has that cause.
   if (unready.reason === 'PodStuck' && lacksExecutor(subject.status.pinnedImages)) return [];
@@ -51,7 +51,10 @@ function adviceOnUnready(unready: Condition, subject: Subject): Advice[] {
 }
 
 /** The actions come from the spec, and never from the message, which may quote a server. */
-function adviceOnLogin({ reason, message }: Condition, { names, spec, status }: Subject): Advice {
+function adviceOnLogin(
+  { reason, message }: Condition<'BackupReady'>,
+  { names, spec, status }: Subject,
+): Advice {
   const { loginAudience, loginProblem, loginPath } = status.backup ?? {};
   const endsWithCommands = reason === 'LoginRefused' || reason === 'PolicyMissing';
   // Older operators do not report the audience, so only the commands in their message are right.

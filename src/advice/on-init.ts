@@ -11,12 +11,14 @@ import { ageOf, conditionOf, type ObservedCluster, type Subject } from './subjec
 const UNCHECKED_NOTE = 30 * 24 * 3_600_000;
 
 /** The condition `Initialized`, while a cluster waits for the data of `spec.initFrom`. */
-export function pendingInit(observed: Pick<ObservedCluster, 'cluster'>): Condition | undefined {
+export function pendingInit(
+  observed: Pick<ObservedCluster, 'cluster'>,
+): Condition<'Initialized'> | undefined {
   return conditionOf(observed, 'Initialized', 'False');
 }
 
 /** What a cluster that comes back from a backup waits for. */
-export function adviceOnInit(init: Condition, subject: Subject): Advice[] {
+export function adviceOnInit(init: Condition<'Initialized'>, subject: Subject): Advice[] {
   const { cause, lacksSealKey, ...choice } = subject.status.initFrom ?? {};
   if (cause === undefined || choice.awaitsChoice !== true)
     return [{ says: init.message, actions: [actionFor(init, subject)] }];
@@ -28,7 +30,7 @@ export function adviceOnInit(init: Condition, subject: Subject): Advice[] {
   ];
 }
 
-function actionFor(init: Condition, subject: Subject): Action {
+function actionFor(init: Condition<'Initialized'>, subject: Subject): Action {
   const { cluster } = subject.names;
   if (isInitProgressing(init)) return action('waitUntilReady', { cluster });
   if (awaitsSealKey(init)) return loadKeyFile(subject);

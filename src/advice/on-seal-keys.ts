@@ -75,7 +75,7 @@ export function reportsMissingKey(cluster: ObservedCluster['cluster']): boolean 
 }
 
 /** Whether the condition `Initialized` waits for a seal key. */
-export function awaitsSealKey(init: Condition | undefined): boolean {
+export function awaitsSealKey(init: Condition<'Initialized'> | undefined): boolean {
   return init?.reason === 'SealKeyMissing' || init?.reason === 'WrongSealKey';
 }
 

@@ -1,6 +1,7 @@
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { ClusterStatus } from '../api/cluster/status.ts';
-import type { Condition } from '../api/condition.ts';
+import { findCondition, type Condition } from '../api/condition.ts';
+import type { ConditionType } from '../api/reasons.ts';
 import type { OpenBaoRestore } from '../api/restore.ts';
 import type { Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
@@ -47,12 +48,12 @@ export function adviceSubject(observed: ObservedCluster): Subject {
 }
 
 /** The condition of a type; with `wanted`, only if it has that status. */
-export function conditionOf(
+export function conditionOf<Type extends ConditionType>(
   { cluster }: Pick<ObservedCluster, 'cluster'>,
-  type: string,
+  type: Type,
   wanted?: Condition['status'],
-): Condition | undefined {
-  const found = cluster.status?.conditions?.find((condition) => condition.type === type);
+): Condition<Type> | undefined {
+  const found = findCondition(cluster.status?.conditions, type);
   return wanted === undefined || found?.status === wanted ? found : undefined;
 }
 

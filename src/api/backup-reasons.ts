@@ -1,4 +1,4 @@
-import type { ConditionType } from './condition.ts';
+import type { ConditionText } from './condition-text.ts';
 
 /** The conditions of an OpenBaoCluster that are about its backups. */
 export const BACKUP_CONDITIONS = {
@@ -170,4 +170,4 @@ export const BACKUP_CONDITIONS = {
       Unreachable: 'See `BackupReady`.',
     },
   },
-} as const satisfies Readonly<Record<string, ConditionType>>;
+} as const satisfies Readonly<Record<string, ConditionText>>;

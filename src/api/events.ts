@@ -1,7 +1,8 @@
-import type { Reasons } from './condition.ts';
+import type { ReasonTexts } from './condition-text.ts';
+import type { Reason } from './reasons.ts';
 
-/** Events that the operator records on a cluster or a restore, beside those that have the reason of `Upgraded`. */
-export const EVENTS: Reasons = {
+/** Events that the operator records on a cluster or a restore, beside those that have a reason of `Initialized` or `Upgraded`. */
+export const EVENTS = {
   AdminSecretRecreated:
     'The Secret of the administrator was missing before the first login. It has a new password.',
   BackupSucceeded: 'A run made a verified backup.',
@@ -9,6 +10,10 @@ export const EVENTS: Reasons = {
   BackupsOverwritten: 'Backups in the bucket got other content.',
   BackupsVanished: 'Backups are gone from the bucket, and retention did not delete them.',
   CopyFailed: 'A run of a copy failed, or skipped a backup.',
+  EmergencyLogin:
+    "The [emergency login](../run/clusters.md#locked-out) gives an administrator's token to the user in the message.",
+  EmergencyLoginRefused:
+    'A request for the emergency login got no token. The message has the user and the cause.',
   PredecessorFound: 'The bucket has backups of an earlier cluster with this name and other data.',
   RehearsalSucceeded: 'A rehearsal of a restore was successful.',
   RehearsalFailed: 'A rehearsal of a restore failed.',
@@ -24,4 +29,7 @@ export const EVENTS: Reasons = {
   TokenIssuerKept: 'After a restore, the operator could not check or change the JWT logins.',
   TokenIssuerUpdated: 'After a restore, a JWT login trusts this Kubernetes cluster instead of the old one.',
   TokenKeysUpdated: 'The operator added signing keys of Kubernetes to a JWT auth method.',
-};
+} as const satisfies ReasonTexts;
+
+/** The reason of an event. The operator can record only those that the reference explains. */
+export type EventReason = keyof typeof EVENTS | Reason<'Initialized' | 'Upgraded'>;

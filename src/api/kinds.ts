@@ -3,10 +3,11 @@ import { firstSpecRule } from './cluster/first-spec.ts';
 import { clusterSpecSchema } from './cluster/spec.ts';
 import { clusterStatusSchema } from './cluster/status.ts';
 import type { Column, KindDefinition } from './crd.ts';
+import type { ConditionType } from './reasons.ts';
 import { restoreSpecSchema, restoreStatusSchema } from './restore.ts';
 import { tenantSpecSchema, tenantStatusSchema } from './tenant.ts';
 
-const condition = (type: string): string => `.status.conditions[?(@.type=="${type}")]`;
+const condition = (type: ConditionType): string => `.status.conditions[?(@.type=="${type}")]`;
 const AGE: Column = { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' };
 
 /** Longest name of a cluster: that of its CronJob, `<name>-backup`, may have 52 characters. */

@@ -1,7 +1,6 @@
 import { BACKUP_CONDITIONS } from './backup-reasons.ts';
 import { INIT_CONDITIONS } from './cluster/init-from.ts';
-import type { ConditionType } from './condition.ts';
-import type { RESTORE_PHASES } from './restore.ts';
+import type { ConditionText } from './condition-text.ts';
 
 /** All conditions of an OpenBaoCluster with their reasons. Users' programs compare them, so none may be removed. */
 export const CLUSTER_CONDITIONS = {
@@ -174,6 +173,7 @@ export const CLUSTER_CONDITIONS = {
         'A new member is not becoming ready. The upgrade is paused, and the other members keep serving. Fix the problem in the ' +
         'message, or [roll back](../run/upgrades.md#roll-back).',
       HandOverFailed: 'No new member can lead. See `Stalled`.',
+      LastCopy: 'No member is replaced, since one may have the only copy of the data. See `Stalled`.',
       Snapshot: 'The backup is being made.',
       SnapshotFailed:
         'The backup failed, so no member is replaced. Fix the problem in the message: the upgrade then continues.',
@@ -223,7 +223,7 @@ export const CLUSTER_CONDITIONS = {
         'The message lists what it lacks, field by field, and the known critical advisories of its OpenBao.',
     },
   },
-} as const satisfies Readonly<Record<string, ConditionType>>;
+} as const satisfies Readonly<Record<string, ConditionText>>;
 
 /** The conditions of an OpenBaoTenant. */
 export const TENANT_CONDITIONS = {
@@ -237,12 +237,28 @@ export const TENANT_CONDITIONS = {
       NamespaceNotReady: 'The message describes what is wrong with the namespace.',
     },
   },
-} as const satisfies Readonly<Record<string, ConditionType>>;
+} as const satisfies Readonly<Record<string, ConditionText>>;
 
-type ReasonsOf<Type> = Type extends { readonly reasons: infer Each } ? keyof Each : never;
+/** The type of a condition of an OpenBaoCluster. */
+export type ConditionType = keyof typeof CLUSTER_CONDITIONS;
 
-/** A reason of any condition. Those of an OpenBaoRestore are its phases. */
-export type Reason =
-  | ReasonsOf<(typeof CLUSTER_CONDITIONS)[keyof typeof CLUSTER_CONDITIONS]>
-  | ReasonsOf<(typeof TENANT_CONDITIONS)[keyof typeof TENANT_CONDITIONS]>
-  | (typeof RESTORE_PHASES)[number];
+type OwnReasons = { [Type in ConditionType]: keyof (typeof CLUSTER_CONDITIONS)[Type]['reasons'] & string };
+
+/** The conditions that repeat the reasons of others, with the types of those. */
+interface Repeated {
+  Ready: 'Stalled' | Repeated['Stalled'];
+  Reconciling: 'Stalled' | Repeated['Stalled'];
+  Stalled: 'Upgraded' | 'MembersJoined';
+  BackupReady: 'BackupLogin';
+}
+
+type ReasonsByType = {
+  [Type in ConditionType]:
+    OwnReasons[Type] | (Type extends keyof Repeated ? OwnReasons[Repeated[Type]] : never);
+};
+
+/** A reason that a condition of this type can have; without a type, a reason of any condition of an OpenBaoCluster. */
+export type Reason<Type extends ConditionType = ConditionType> = ReasonsByType[Type];
+
+/** A reason of the conditions of an OpenBaoTenant. */
+export type TenantReason = keyof typeof TENANT_CONDITIONS.Ready.reasons;

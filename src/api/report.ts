@@ -1,3 +1,4 @@
+import { knownName } from './schema.ts';
 import { wouldDeleteSchema } from './would-delete.ts';
 import * as z from 'zod';
 import { auditDeviceSchema } from './audit-device.ts';
@@ -89,9 +90,11 @@ const inventorySchema = z.object({
   sealKeyCount: count.optional(),
 });
 
+/** Why retention is held. */
+export type HoldReason = 'OtherCluster' | 'LogWentBack' | 'EntriesLost' | 'SnapshotsMissing';
+
 const heldSchema = z.object({
-  /** `OtherCluster`, `LogWentBack`, `EntriesLost` or `SnapshotsMissing`. */
-  reason: z.string(),
+  reason: knownName<HoldReason>(),
   /** What was seen, without how to accept it. */
   message: z.string(),
   /** Key of the newest backup. `--accepted-backup` with it accepts what was seen. */
@@ -102,9 +105,22 @@ const heldSchema = z.object({
   ...lossListSchema.shape,
 });
 
+/** Why a restore of `latest` is refused. Later executors may report other reasons. */
+export type DoubtReason =
+  | 'OtherCluster'
+  | 'OtherServers'
+  | 'LogWentBack'
+  | 'SharedFolder'
+  | 'EntriesLost'
+  | 'Restored'
+  | 'UnreadableRecord'
+  | 'OtherOrigin'
+  | 'Unusable'
+  | 'DatedInFuture'
+  | 'Misdated';
+
 const doubtSchema = z.object({
-  /** A reason of `history/verdict.ts`, or `Unusable` or `Misdated`. Later executors may have more. */
-  reason: z.string(),
+  reason: knownName<DoubtReason>(),
   /** Key of the backup that may have the live data instead. */
   alternative: z.string().optional(),
 });

@@ -3,7 +3,7 @@ import { auditDeviceSchema } from './audit-device.ts';
 import { choiceSchema } from './candidates.ts';
 import { keyChangesSchema } from './key-changes.ts';
 import type { OpenBaoCluster } from './cluster/resource.ts';
-import { commonStatus } from './condition.ts';
+import { commonStatus, type ConditionState } from './condition.ts';
 import { sourceSchema } from './restore-source.ts';
 import { parseSpec, secretRef, withRules, nonEmptyText } from './schema.ts';
 
@@ -65,6 +65,12 @@ export const RESTORE_PHASES = [
   'Unknown',
 ] as const;
 
+/** A condition of an OpenBaoRestore, without its times. Its reason is the phase. */
+export type RestoreFinding = ConditionState<
+  'Complete' | 'Reconciling' | 'Stalled',
+  (typeof RESTORE_PHASES)[number]
+>;
+
 /** What a person may have to do on each server after a restore. */
 export const RESTORE_STEPS = ['AddSeal', 'AddDisabledSeal', 'Restart', 'Unseal', 'Migrate'] as const;
 
@@ -96,7 +102,7 @@ export type RestoreAudit = z.output<typeof auditSchema>;
 
 /** `status` of an OpenBaoRestore. */
 export const restoreStatusSchema = z.object({
-  ...commonStatus,
+  ...commonStatus<RestoreFinding>(),
   phase: z
     .enum(RESTORE_PHASES)
     .optional()

@@ -27,6 +27,14 @@ export function foreign(description: string): z.ZodOptional<z.ZodRecord<z.ZodStr
     .meta({ description: description, 'x-kubernetes-preserve-unknown-fields': true });
 }
 
+/**
+ * A name that code decides by. Any string is valid, since another release may have written it, but the compiler allows only
+ * `Known` in assignments and comparisons.
+ */
+export function knownName<Known extends string>(): z.ZodType<Known> {
+  return z.string() as z.ZodType as z.ZodType<Known>;
+}
+
 /** An amount as Kubernetes writes it: 500m, 1.5Gi. */
 const AMOUNT = /^[0-9]+(\.[0-9]+)?([numkMGTPE]|[KMGTPE]i|[eE][0-9]+)?$/;
 

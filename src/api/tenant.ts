@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { API_VERSION } from './cluster/resource.ts';
-import { commonStatus } from './condition.ts';
+import { commonStatus, type ConditionState } from './condition.ts';
+import type { TenantReason } from './reasons.ts';
 import { amounts, shaped } from './schema.ts';
 
 /** `spec` of an OpenBaoTenant. */
@@ -18,9 +19,12 @@ export const tenantSpecSchema = z.object({
   ),
 });
 
+/** A condition of an OpenBaoTenant, without its times. */
+export type TenantFinding = ConditionState<'Ready' | 'Stalled', TenantReason>;
+
 /** `status` of an OpenBaoTenant. */
 export const tenantStatusSchema = z.object({
-  ...commonStatus,
+  ...commonStatus<TenantFinding>(),
   audience: z
     .string()
     .optional()

@@ -11,7 +11,7 @@ const PROBLEMS = [
 ] as const;
 
 /** A reason of BackupHealthy with the status `False`. */
-type HealthProblem = (typeof PROBLEMS)[number];
+export type HealthProblem = (typeof PROBLEMS)[number];
 
 /** The condition BackupHealthy, without its message. */
 export type BackupHealth =

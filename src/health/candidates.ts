@@ -1,6 +1,6 @@
 /** The backups to choose from, where an executor has not reported all of them, or the choice is the operator's or the plugin's own. */
 import type { Candidate, Choice } from '../api/candidates.ts';
-import type { ReportedDoubt, ReportedVerdict } from '../api/report.ts';
+import type { DoubtReason, ReportedDoubt, ReportedVerdict } from '../api/report.ts';
 import type { OpenBaoRestore } from '../api/restore.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import { parseObjectKey } from '../archive/keys.ts';
@@ -76,7 +76,7 @@ export function choiceIn(verdict: ReportedVerdict): { candidates: Candidate[]; m
   return { candidates: all, moreCandidates: Math.max(0, moreCandidates - (all.length - candidates.length)) };
 }
 
-const ALTERNATIVES: Readonly<Record<string, string>> = {
+const ALTERNATIVES: Readonly<Partial<Record<DoubtReason, string>>> = {
   Restored: 'the backup that was restored after the latest one was made',
   EntriesLost: 'the last backup that has the lost data',
   Unusable: 'a newer backup, which cannot be used as it is',

@@ -1,10 +1,10 @@
-import { backupHealth, type BackupHealth } from './backup-health.ts';
+import type { Reason } from '../api/reasons.ts';
+import { backupHealth, type BackupHealth, type HealthProblem } from './backup-health.ts';
 import type { BackupSpec } from '../api/cluster/backup.ts';
-import type { Condition } from '../api/condition.ts';
+import type { Condition, Finding } from '../api/condition.ts';
 import { controlCharacterProblem } from '../api/target-rules.ts';
 import { sentence } from '../base/failure.ts';
 import { formatBytes } from '../base/units.ts';
-import type { Finding } from '../kube/conditions.ts';
 import { failedRuns, isInherited, type BackupStatus } from './history.ts';
 import { unusableBackup } from './losses.ts';
 import { lateFrom, scheduleProblem } from './schedule.ts';
@@ -20,7 +20,7 @@ export interface Readiness {
   /** Whether a Job tries the login. Otherwise only a role can be checked, and not a token. */
   readonly isLoginTried?: boolean;
   /** The result of the last check of the login; undefined before the first one. */
-  readonly login: Finding | undefined;
+  readonly login: Finding<'BackupLogin'> | undefined;
   /** What keeps a backup, or the Job that lists the target, from starting. */
   readonly stuck: string | undefined;
   /** Why the pinned executor cannot be pulled, with the fix. */
@@ -34,7 +34,11 @@ export interface Readiness {
 }
 
 /** Whether a backup could be made now. Of several obstacles it names the one to fix first. */
-export function readyFinding(backup: BackupSpec, status: BackupStatus, seen: Readiness): Finding {
+export function readyFinding(
+  backup: BackupSpec,
+  status: BackupStatus,
+  seen: Readiness,
+): Finding<'BackupReady'> {
   const type = 'BackupReady';
   // The stored result may be about an earlier role.
   const checksLogin = seen.isLoginTried === true || backup.jwtAuthRole !== undefined;
@@ -62,9 +66,9 @@ export function readyFinding(backup: BackupSpec, status: BackupStatus, seen: Rea
 }
 
 function obstacleOf(
-  reason: Finding['reason'],
+  reason: Reason<'BackupReady'>,
   message: string | undefined,
-): Pick<Finding, 'reason' | 'message'> | undefined {
+): Pick<Finding<'BackupReady'>, 'reason' | 'message'> | undefined {
   return message === undefined ? undefined : { reason, message };
 }
 
@@ -97,7 +101,7 @@ export interface Health extends Pick<Readiness, 'storageHint'> {
 export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: Health): Finding {
   const { lastSuccess, count = 0 } = status;
   const unusable = unusableBackup(status);
-  const problems = {
+  const problems: Partial<Record<HealthProblem, string | undefined>> = {
     SealKeyMissing: missingSealKey(seen.sealKeys, lastSuccess, isInherited(status, seen.startedWith)),
     ...(unusable && { [unusable.reason]: unusable.message }),
     PodStuck: seen.stuck,
@@ -161,14 +165,10 @@ function lateMessage(
  */
 export function unwantedFindings(known: readonly Pick<Condition, 'type'>[] = []): Finding[] {
   const message = 'no backups are made: spec.backup is not set';
-  const others = [
-    'BackupRestorable',
-    'BackupsIntact',
-    'BackupCopied',
-    'RetentionHeld',
-    'PredecessorBackups',
-  ].filter((one) => known.some(({ type }) => type === one));
-  return ['BackupReady', 'BackupHealthy', ...others].map((type) => ({
+  const others = (
+    ['BackupRestorable', 'BackupsIntact', 'BackupCopied', 'RetentionHeld', 'PredecessorBackups'] as const
+  ).filter((one) => known.some(({ type }) => type === one));
+  return (['BackupReady', 'BackupHealthy', ...others] as const).map((type) => ({
     type,
     status: 'Unknown',
     reason: 'NotWanted',

@@ -12,8 +12,8 @@ export type CopyStatus = NonNullable<BackupStatus['copies']>[number];
 export const BACKUP_COPIED = 'BackupCopied';
 
 /** Whether the reason of a copy needs attention. */
-export function isFailing(reason: string): boolean {
-  return !['Copied', 'Copying', 'NothingToCopy'].includes(reason);
+export function isFailing(reason: CopyStatus['reason']): boolean {
+  return reason !== 'Copied' && reason !== 'Copying' && reason !== 'NothingToCopy';
 }
 
 /** Name of the Job of a copy. */

@@ -1,7 +1,7 @@
-import type { ReportedDoubt } from '../api/report.ts';
+import type { DoubtReason, ReportedDoubt } from '../api/report.ts';
 import { backupName } from '../history/acceptance.ts';
 
-const CAUSES: Readonly<Record<string, (other: string) => string>> = {
+const CAUSES: Readonly<Partial<Record<DoubtReason, (other: string) => string>>> = {
   Restored: (other) => `may have data that was discarded: ${other} was restored after it`,
   UnreadableRecord: () => 'may have data that was discarded: the record of a later restore cannot be read',
   EntriesLost: (other) => `lacks data that ${other} has`,

@@ -2,7 +2,11 @@ import { expect, test } from '@jest/globals';
 import { withoutAcceptedHolds } from './earlier-targets.ts';
 import { statusFor } from './history.ts';
 
-const retentionHeld = { reason: 'EntriesLost', message: 'an engine is gone', backup: 'old/team/bao/2.snap' };
+const retentionHeld = {
+  reason: 'EntriesLost' as const,
+  message: 'an engine is gone',
+  backup: 'old/team/bao/2.snap',
+};
 const moved = statusFor({ target: 's3://old', count: 2, retentionHeld }, 's3://new');
 
 test('a hold stays with its target when that changes', () => {

@@ -133,7 +133,10 @@ test.each([
 ])('a run whose pod was deleted %s', (_when, startTime, succeeded) => {
   const ended = pod('Failed', INTERRUPTED);
   const deletion = { deletionTimestamp: '2026-01-02T03:00:30Z', deletionGracePeriodSeconds: 30 };
-  const resumed = { ...job({}), status: { startTime, conditions: [{ type: 'Suspended', status: 'False' }] } };
+  const resumed = {
+    ...job({}),
+    status: { startTime, conditions: [{ type: 'Suspended' as const, status: 'False' }] },
+  };
   const outcome = outcomeOf(resumed, [{ ...ended, metadata: { ...ended.metadata, ...deletion } }], NOW);
   expect(outcome?.succeeded).toBe(succeeded);
 });

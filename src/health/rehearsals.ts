@@ -1,9 +1,10 @@
 import type { BackupSpec } from '../api/cluster/backup.ts';
 import type { RehearsalSpec } from '../api/cluster/rehearsal.ts';
+import type { Finding } from '../api/condition.ts';
+import type { Reason } from '../api/reasons.ts';
 import type { ReportedRehearsal } from '../api/report.ts';
 import { sentence } from '../base/failure.ts';
 import { formatDuration } from '../base/units.ts';
-import type { Finding } from '../kube/conditions.ts';
 import type { AuditSetUp } from '../model/audit-fit.ts';
 import { latestAuditMisfit } from './backup-audit.ts';
 import type { BackupStatus } from './history.ts';
@@ -47,7 +48,10 @@ function resultOf(before: BackupStatus, done: ReportedRehearsal): RehearsalStatu
   };
 }
 
-function failureReason({ damaged, older }: NonNullable<RehearsalStatus['lastFailure']>): Finding['reason'] {
+function failureReason({
+  damaged,
+  older,
+}: NonNullable<RehearsalStatus['lastFailure']>): Reason<'BackupRestorable'> {
   if (older !== undefined) return 'OlderBackupDamaged';
   return damaged === undefined ? 'RehearsalFailed' : 'BackupDamaged';
 }
@@ -122,9 +126,9 @@ export function summaryOf({ message = '', notTried = [] }: RehearsalStatus = {})
 }
 
 function because(
-  reason: Finding['reason'],
+  reason: Reason<'BackupRestorable'>,
   message: string | undefined,
-): Pick<Finding, 'reason' | 'message'> | undefined {
+): Pick<Finding<'BackupRestorable'>, 'reason' | 'message'> | undefined {
   return message === undefined ? undefined : { reason, message };
 }
 

@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
-import type { Condition } from '../api/condition.ts';
-import { mergeConditions, type Finding } from './conditions.ts';
+import type { Condition, Finding } from '../api/condition.ts';
+import { mergeConditions } from './conditions.ts';
 
 const stalled = (status: Finding['status']): Finding => ({
   type: 'Stalled',
   status,
-  reason: 'Serving',
+  reason: 'Progressing',
   message: '',
 });
 

@@ -1,15 +1,9 @@
-import type { Condition } from '../api/condition.ts';
-import type { Reason } from '../api/reasons.ts';
-
-/** A condition as a reconcile finds it; times are added by {@link mergeConditions}. */
-export interface Finding extends Pick<Condition, 'type' | 'status' | 'message'> {
-  readonly reason: Reason;
-}
+import type { ConditionState, StoredCondition } from '../api/condition.ts';
 
 /** Whether there is a condition of this type that is true. */
-export function isTrue(
-  conditions: readonly { readonly type: string; readonly status: string }[] | undefined,
-  wanted: string,
+export function isTrue<Type extends string>(
+  conditions: readonly { readonly type: Type; readonly status: string }[] | undefined,
+  wanted: NoInfer<Type>,
 ): boolean {
   return conditions?.some(({ type, status }) => type === wanted && status === 'True') === true;
 }
@@ -18,11 +12,11 @@ export function isTrue(
  * Merges findings into conditions. A finding replaces the condition of its type, and other conditions stay. Of several findings of one type
  * the last one wins. `lastTransitionTime` changes only with the status.
  */
-export function mergeConditions(
-  before: readonly Condition[],
-  findings: readonly Finding[],
+export function mergeConditions<State extends ConditionState>(
+  before: readonly StoredCondition<NoInfer<State>>[],
+  findings: readonly State[],
   look: { readonly now: Date; readonly generation: number },
-): Condition[] {
+): StoredCondition<State>[] {
   const known = new Map(before.map((condition) => [condition.type, condition]));
   const merged = new Map(known);
   for (const finding of findings) {

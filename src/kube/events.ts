@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { CoreV1Event } from '@kubernetes/client-node';
+import type { EventReason } from '../api/events.ts';
 import type { Logger } from '../telemetry/log.ts';
 import type { KubeClient } from './client.ts';
 import { KubeEvent } from './kinds.ts';
@@ -19,7 +20,7 @@ export interface EventDetails {
   /** Warning for what needs attention. */
   readonly type: 'Normal' | 'Warning';
   /** Machine-readable reason: `BackupFailed`. */
-  readonly reason: string;
+  readonly reason: EventReason;
   /** What was being done, as one word: `Backup`. */
   readonly action: string;
   /** Human-readable message; truncated if too long. */

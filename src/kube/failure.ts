@@ -1,7 +1,7 @@
 import { Failure, messageOf } from '../base/failure.ts';
 import { networkProblem } from '../base/network.ts';
 
-/** The `reason` of the API server's `Status`, or `Unreachable`. */
+/** The `reason` of the API server's `Status`, or `Unreachable`. These are the ones that code decides by; the server has more. */
 export type Reason =
   | 'AlreadyExists'
   | 'BadRequest'
@@ -13,8 +13,7 @@ export type Reason =
   | 'NotFound'
   | 'TooManyRequests'
   | 'Unauthorized'
-  | 'Unreachable'
-  | (string & {});
+  | 'Unreachable';
 
 /** The API server's error response. */
 export interface Status {
@@ -90,7 +89,7 @@ const REASONS: Record<number, Reason> = {
 };
 
 function reasonOf(status: Status, code: number): Reason {
-  return isInvalidPatch(status) ? 'Invalid' : (status.reason ?? REASONS[code] ?? `HTTP ${code}`);
+  return isInvalidPatch(status) ? 'Invalid' : ((status.reason ?? REASONS[code] ?? `HTTP ${code}`) as Reason);
 }
 
 /** Server-side apply reports an invalid object as a server error without a reason. */

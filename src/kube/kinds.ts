@@ -17,7 +17,23 @@ export const Namespace: Kind<Namespace> = {
 export type Node = Wire<k8s.V1Node>;
 export const Node: Kind<Node> = { apiVersion: 'v1', kind: 'Node', plural: 'nodes', namespaced: false };
 
-export type Pod = Wire<k8s.V1Pod>;
+/** An object whose status has the fields of `Narrower` in place of those that the client library declares with strings. */
+type WithStatus<T extends { readonly status?: object | undefined }, Narrower> = Omit<T, 'status'> & {
+  readonly status?: (Omit<NonNullable<T['status']>, keyof Narrower> & Narrower) | undefined;
+};
+
+/** A condition of a pod. The types are those that we read; Kubernetes has more. */
+export type PodCondition = Wire<k8s.V1PodCondition> & {
+  readonly type: 'PodScheduled' | 'ContainersReady' | 'Ready' | 'DisruptionTarget';
+};
+
+/** The phases of a pod. */
+export type PodPhase = 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Unknown';
+
+export type Pod = WithStatus<
+  Wire<k8s.V1Pod>,
+  { readonly phase?: PodPhase | undefined; readonly conditions?: readonly PodCondition[] | undefined }
+>;
 export const Pod: Kind<Pod> = { apiVersion: 'v1', kind: 'Pod', plural: 'pods', namespaced: true };
 
 export type Secret = Wire<k8s.V1Secret>;
@@ -52,7 +68,10 @@ export const ServiceAccount: Kind<ServiceAccount> = {
   namespaced: true,
 };
 
-export type PersistentVolumeClaim = Wire<k8s.V1PersistentVolumeClaim>;
+export type PersistentVolumeClaim = WithStatus<
+  Wire<k8s.V1PersistentVolumeClaim>,
+  { readonly phase?: 'Pending' | 'Bound' | 'Lost' | undefined }
+>;
 export const PersistentVolumeClaim: Kind<PersistentVolumeClaim> = {
   apiVersion: 'v1',
   kind: 'PersistentVolumeClaim',
@@ -84,7 +103,12 @@ export const Deployment: Kind<Deployment> = {
   namespaced: true,
 };
 
-export type Job = Wire<k8s.V1Job>;
+/** A condition of a Job. */
+export type JobCondition = Wire<k8s.V1JobCondition> & {
+  readonly type: 'Suspended' | 'SuccessCriteriaMet' | 'Complete' | 'FailureTarget' | 'Failed';
+};
+
+export type Job = WithStatus<Wire<k8s.V1Job>, { readonly conditions?: readonly JobCondition[] | undefined }>;
 export const Job: Kind<Job> = { apiVersion: 'batch/v1', kind: 'Job', plural: 'jobs', namespaced: true };
 
 export type CronJob = Wire<k8s.V1CronJob>;

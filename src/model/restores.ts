@@ -19,11 +19,16 @@ export type Phase = NonNullable<RestoreStatus['phase']>;
 /** Phases in which nothing else may happen to the cluster. */
 const ACTIVE: ReadonlySet<Phase> = new Set(['Preparing', 'Restoring', 'Settling']);
 /** The final phases. */
-export const ENDS: ReadonlySet<Phase> = new Set(['Completed', 'Failed', 'Unknown']);
+const ENDS = ['Completed', 'Failed', 'Unknown'] as const satisfies readonly Phase[];
+
+/** Whether a restore ends with this phase. */
+export function isEnd(phase: Phase): phase is (typeof ENDS)[number] {
+  return ENDS.some((end) => end === phase);
+}
 
 /** Whether a restore has ended, successfully or not. */
 export function hasEnded({ status }: Pick<OpenBaoRestore, 'status'>): boolean {
-  return status?.phase !== undefined && ENDS.has(status.phase);
+  return status?.phase !== undefined && isEnd(status.phase);
 }
 
 /** Whether the data may have been replaced already. */

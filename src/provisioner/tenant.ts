@@ -1,6 +1,6 @@
 import { API_VERSION } from '../api/cluster/resource.ts';
-import type { OpenBaoTenant, TenantStatus } from '../api/tenant.ts';
-import { mergeConditions, type Finding } from '../kube/conditions.ts';
+import type { OpenBaoTenant, TenantFinding, TenantStatus } from '../api/tenant.ts';
+import { mergeConditions } from '../kube/conditions.ts';
 import type { Kind, KubeObject, Stored } from '../kube/object.ts';
 
 /** How OpenBaoTenants are found in the API. */
@@ -58,7 +58,7 @@ export function statusOf(
   };
 }
 
-function served(tenant: OpenBaoTenant): Finding[] {
+function served(tenant: OpenBaoTenant): TenantFinding[] {
   const message = `OpenBaoClusters in ${targetOf(tenant)} are served`;
   return [
     { type: 'Ready', status: 'True', reason: 'Served', message },
@@ -66,7 +66,7 @@ function served(tenant: OpenBaoTenant): Finding[] {
   ];
 }
 
-function refused(tenant: OpenBaoTenant, problem: string | undefined): Finding[] {
+function refused(tenant: OpenBaoTenant, problem: string | undefined): TenantFinding[] {
   const foreign =
     `spec.targetNamespace: ${targetOf(tenant)} is not the namespace of this OpenBaoTenant: ` +
     `leave it out to get ${tenant.metadata.namespace}`;

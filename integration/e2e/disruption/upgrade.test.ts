@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { IMAGES } from '../../../emulators/images.ts';
 import { laterVersion } from '../../../emulators/versions.ts';
+import type { Reason } from '../../../src/api/reasons.ts';
 import { Pod } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';
@@ -35,7 +36,7 @@ async function killLeader(): Promise<void> {
 }
 
 /** Kills the operator whenever the upgrade has come to one of these reasons. */
-async function upgradeWithKills(reasons: readonly string[]): Promise<void> {
+async function upgradeWithKills(reasons: readonly Reason<'Upgraded'>[]): Promise<void> {
   for (const reason of reasons) {
     await untilCondition(space(), 'bao', { type: 'Upgraded', status: 'False', reason });
     await killOperator();

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { expect, test } from '@jest/globals';
+import type { Reason } from '../../../src/api/reasons.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import { textIn } from '../../../src/kube/secret-value.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
@@ -21,7 +22,7 @@ let password = '';
 
 const sync = (): Promise<string> => space().kubectl('apply', `--filename=${terminal().folder}/manifests`);
 const untilReady = () => untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
-const untilWaiting = (reason: string) =>
+const untilWaiting = (reason: Reason<'Initialized'>) =>
   untilCondition(space(), 'bao', { type: 'Initialized', status: 'False', reason });
 const secret = (name: string) => space().client.get(Secret, { namespace: space().name, name });
 

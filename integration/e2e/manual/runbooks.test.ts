@@ -3,6 +3,8 @@ import { expect, test } from '@jest/globals';
 import { examplesFor } from '../../../scripts/docs/examples.ts';
 import { run } from '../../../scripts/run.ts';
 import { clusterSpecSchema } from '../../../src/api/cluster/spec.ts';
+import type { Finding } from '../../../src/api/condition.ts';
+import type { ConditionType, Reason } from '../../../src/api/reasons.ts';
 import { certificateHosts } from '../../../src/controller/manifests/access.ts';
 import { issueCertificate, makeAuthority } from '../../../src/controller/manifests/certificates.ts';
 import { desired } from '../../../src/kube/apply.ts';
@@ -31,8 +33,15 @@ function type(runbook: string, { section = 'What to do', ...rest }: Differences 
   return typeExample(terminal(), space().name, examples.take(`docs/runbooks/${runbook}.md`, section), rest);
 }
 
-const condition = (type: string, status: 'True' | 'False' | 'Unknown', reason?: string) =>
-  untilCondition(space(), 'bao', { type, status, ...(reason !== undefined && { reason }) });
+const condition = <Type extends ConditionType>(
+  type: Type,
+  status: Finding['status'],
+  reason?: Reason<Type>,
+) =>
+  untilCondition(space(), 'bao', { type, status, ...(reason !== undefined && { reason }) } as Pick<
+    Finding,
+    'type' | 'status'
+  >);
 
 const changeBackup = (backup: object) =>
   space().client.patch(OpenBaoClusters, { namespace: space().name, name: 'bao' }, { spec: { backup } });

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { clusterSpecSchema } from '../../../src/api/cluster/spec.ts';
+import type { Reason } from '../../../src/api/reasons.ts';
 import { fingerprintOf } from '../../../src/controller/cluster/served-certificate.ts';
 import { certificateHosts } from '../../../src/controller/manifests/access.ts';
 import { namesOf } from '../../../src/model/names.ts';
@@ -57,7 +58,7 @@ test('a certificate for only an outside name reaches no member, whichever Secret
     const stringData = { 'tls.crt': cert, 'tls.key': key, 'ca.crt': ca.pem };
     await space().apply(desired(Secret, { metadata: { name: 'mine' }, stringData }));
   };
-  const untilReason = (reason: string) =>
+  const untilReason = (reason: Reason<'CertificatesValid'>) =>
     untilCondition(space(), 'own', { type: 'CertificatesValid', status: 'False', reason });
   await using bao = await ManagedCluster.start(space(), 'own');
   await bao.write('secret/kept', { value: 'yes' });

@@ -29,7 +29,7 @@ async function followStatus(): Promise<void> {
   const patches = output.match(/kubectl patch (.*\\\n)*.*executorImage.*/g);
   expect(patches).toHaveLength(1);
   expect(await terminal().type(String(patches))).toMatchObject(succeeds('patched'));
-  for (const type of ['ImagesPulled', 'BackupReady'])
+  for (const type of ['ImagesPulled', 'BackupReady'] as const)
     await untilCondition(space(), 'bao', { type, status: 'True' });
   expect(await terminal().type('kubectl openbao backup --wait')).toMatchObject(succeeds());
   await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });

@@ -45,7 +45,7 @@ const reconcile = (): Promise<string> =>
 /** Keys of the newest backups. */
 const keysIn = ({ recent = [] }: BackupStatus): string[] => recent.map(({ key }) => key);
 
-const restorable = (wanted: Partial<Condition>): Promise<Condition> =>
+const restorable = (wanted: Partial<Condition<'BackupRestorable'>>): Promise<Condition> =>
   untilCondition(space(), 'bao', { type: 'BackupRestorable', status: 'True', ...wanted });
 
 test('REH-1, REH-3: a rehearsal on demand opens the latest backup, and reports how long that took', async () => {

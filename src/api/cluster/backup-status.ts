@@ -2,6 +2,9 @@ import * as z from 'zod';
 import { auditDeviceSchema } from '../audit-device.ts';
 import { choiceSchema } from '../candidates.ts';
 import { lossListSchema } from '../losses.ts';
+import type { Reason } from '../reasons.ts';
+import type { DoubtReason, HoldReason } from '../report.ts';
+import { knownName } from '../schema.ts';
 import { tokenEndSchema } from '../token-end.ts';
 
 /** A number of things in a status. */
@@ -107,7 +110,7 @@ const keptLosses = lossListSchema
   .describe('Losses within single secrets engines whose last good backup retention.keepLostFor keeps.');
 
 const hold = z.object({
-  reason: z.string().describe('OtherCluster, LogWentBack, EntriesLost or SnapshotsMissing.'),
+  reason: knownName<HoldReason>().describe('OtherCluster, LogWentBack, EntriesLost or SnapshotsMissing.'),
   message: z.string().describe('What differs from the backup before it.'),
   backup: z.string().describe('Object key of the latest backup, to be accepted or investigated.'),
   lastGood: z.string().optional().describe('Object key of the last backup that has the lost data.'),
@@ -117,7 +120,9 @@ const hold = z.object({
 const copy = z.object({
   name: z.string().describe('Name in spec.backup.copies.'),
   target: z.string().describe('Location of the copy.'),
-  reason: z.string().describe('State of this copy: a reason of the condition BackupCopied.'),
+  reason: knownName<Reason<'BackupCopied'>>().describe(
+    'State of this copy: a reason of the condition BackupCopied.',
+  ),
   message: z.string().describe('State in words.'),
   latest: backupMade.pick({ key: true, time: true }).optional().describe('Latest backup in the copy.'),
   count: count.optional().describe('Number of backups in the copy.'),
@@ -209,7 +214,7 @@ export const backupStatusSchema = z.object({
   listedTime: time.optional().describe('When the bucket was last listed.'),
   unusable: z
     .object({
-      reason: z.string().describe('BackupMissing or BackupDamaged.'),
+      reason: knownName<'BackupMissing' | 'BackupDamaged'>().describe('BackupMissing or BackupDamaged.'),
       backup: z.string().describe('Its object key.'),
     })
     .optional()
@@ -261,7 +266,9 @@ export const backupStatusSchema = z.object({
       latest: z.string().describe('Object key of the backup that a restore without a key takes.'),
       doubt: z
         .object({
-          reason: z.string().describe('Such as Restored, EntriesLost, OtherCluster or Unusable.'),
+          reason: knownName<DoubtReason>().describe(
+            'Such as Restored, EntriesLost, OtherCluster or Unusable.',
+          ),
           alternative: z
             .string()
             .optional()

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { choiceSchema } from '../candidates.ts';
-import type { ConditionType } from '../condition.ts';
+import type { ConditionText } from '../condition-text.ts';
 import { sourceSchema } from '../restore-source.ts';
 import type { CelRule } from '../schema.ts';
 
@@ -86,7 +86,11 @@ export const initFromStatusSchema = z
   .describe('What spec.initFrom has found. The condition Initialized has its progress.');
 
 /** Whether the condition `Initialized` has a reason that needs no user. */
-export function isInitProgressing({ reason }: { readonly reason: string }): boolean {
+export function isInitProgressing({
+  reason,
+}: {
+  readonly reason: keyof typeof INIT_CONDITIONS.Initialized.reasons;
+}): boolean {
   return reason === 'Searching' || reason === 'Restoring';
 }
 
@@ -115,4 +119,4 @@ export const INIT_CONDITIONS = {
       HadData: 'The volume already had data, so nothing was restored.',
     },
   },
-} as const satisfies Readonly<Record<string, ConditionType>>;
+} as const satisfies Readonly<Record<string, ConditionText>>;

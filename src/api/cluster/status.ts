@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { auditDeviceSchema } from '../audit-device.ts';
 import { productSchema } from '../product.ts';
-import { commonStatus } from '../condition.ts';
+import { commonStatus, type Finding } from '../condition.ts';
 import { backupStatusSchema, count, time } from './backup-status.ts';
 import { diskCheckSchema } from './disk-check.ts';
 import { pinnedImageSchema } from './pinned-images.ts';
@@ -68,7 +68,7 @@ export type ServedSpec = z.output<typeof servedSpec>;
 
 /** `status` of an OpenBaoCluster. */
 export const clusterStatusSchema = z.object({
-  ...commonStatus,
+  ...commonStatus<Finding>(),
   product: productSchema.optional().describe('external: what the servers run.'),
   version: z.string().optional().describe('Version that all members run.'),
   members: z.string().optional().describe('Ready and desired members, such as 3/3.'),

@@ -1,5 +1,5 @@
+import type { Finding } from '../../api/condition.ts';
 import { desired, type Desired } from '../../kube/apply.ts';
-import type { Finding } from '../../kube/conditions.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { Member } from '../../model/members.ts';
 import { imageIn } from '../../model/server-pod.ts';
@@ -79,10 +79,10 @@ async function applyWithoutChanges(ctx: ClusterContext, observed: Observed, plan
   const image = imageIn(sets.active) ?? members[0]?.image;
   if (secrets === undefined || !image) return [];
   const { replicas = Math.max(spec.replicas, members.length) } = sets.active?.spec ?? {};
-  const now = { replicas, image, turn: sets.turn };
+  const current = { replicas, image, turn: sets.turn };
   const refused = await apply(ctx, observed, plan, [
     ...commonObjects(ctx, [names.members]),
-    ...memberObjects(ctx, names, { secrets, now }),
+    ...memberObjects(ctx, names, { secrets, current }),
   ]);
   await renewStatefulSet(ctx, { members, replicas });
   return refused;
@@ -195,8 +195,8 @@ async function objectsOfMembers(
     ...commonObjects(ctx, secondSet ? [names.members, secondSet.names.members] : [names.members]),
     // Before the first member, which reads it only when it starts.
     ...(setUp.done ? [] : [desired(Secret, await bootstrapSecret(ctx, await ensureAdminPassword(ctx)))]),
-    ...memberObjects(ctx, names, { secrets, now: { replicas, image, turn: sets.turn } }),
-    ...(secondSet ? memberObjects(ctx, secondSet.names, { secrets, now: secondSet.now }) : []),
+    ...memberObjects(ctx, names, { secrets, current: { replicas, image, turn: sets.turn } }),
+    ...(secondSet ? memberObjects(ctx, secondSet.names, { secrets, current: secondSet.current }) : []),
   ];
 }
 

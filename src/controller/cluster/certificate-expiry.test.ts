@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { findCondition } from '../../api/condition.ts';
 import { Secret } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { issueCertificate, makeAuthority } from '../manifests/certificates.ts';
@@ -30,7 +31,7 @@ async function putCertificate(
 async function reconciled(kube: OperatorFixture) {
   await kube.reconcile('bao');
   const { certificateExpiry, conditions = [] } = kube.get(OpenBaoClusters, 'bao')?.status ?? {};
-  return { certificateExpiry, ...conditions.find(({ type }) => type === 'CertificatesValid') };
+  return { certificateExpiry, ...findCondition(conditions, 'CertificatesValid') };
 }
 
 function clusterWith(spec: object = {}): OperatorFixture {

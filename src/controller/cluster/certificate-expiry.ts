@@ -1,5 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
-import type { Finding } from '../../kube/conditions.ts';
+import type { Finding } from '../../api/condition.ts';
 import { digestOf } from '../../seal-keys/keys.ts';
 import { certificatesIn, issuersOf } from '../manifests/certificates.ts';
 import { reloadsCertificate } from '../manifests/configuration.ts';
@@ -19,7 +19,7 @@ export interface CertificateExpiry {
   /** The earliest expiry; undefined if it cannot be read. */
   readonly time: string | undefined;
   /** The condition `CertificatesValid`. */
-  readonly finding: Finding;
+  readonly finding: Finding<'CertificatesValid'>;
 }
 
 /** One certificate that clients depend on. */

@@ -1,5 +1,5 @@
 import type { ClusterStatus } from '../../api/cluster/status.ts';
-import type { Finding } from '../../kube/conditions.ts';
+import type { Finding } from '../../api/condition.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { certificateOf } from '../../model/names.ts';
 import { certificateSecretIn, imageIn } from '../../model/server-pod.ts';

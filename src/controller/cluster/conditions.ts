@@ -1,6 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { findCondition, type Finding } from '../../api/condition.ts';
+import type { ConditionType } from '../../api/reasons.ts';
 import { sentence, type Failure } from '../../base/failure.ts';
-import type { Finding } from '../../kube/conditions.ts';
 import { scheduleProblem } from '../../health/schedule.ts';
 import type { ReadContext } from '../model/context.ts';
 import { isObserved } from '../model/rollout.ts';
@@ -51,7 +52,7 @@ export function conditionsOf(
 
 /** A schedule that is not valid has to be corrected, but stops nothing: members still change. */
 function scheduleFindings({ spec: { backup } }: ReadContext, others: readonly Finding[]): Finding[] {
-  if (backup === undefined || others.findLast(({ type }) => type === 'Stalled')?.status === 'True') return [];
+  if (backup === undefined || findCondition(others, 'Stalled')?.status === 'True') return [];
   const { timeZone, rehearsal } = backup;
   const message =
     scheduleProblem(backup) ??
@@ -75,13 +76,13 @@ export function unobservedConditions(failure: Failure): readonly Finding[] {
 }
 
 /** A finding from inside OpenBao. That is checked only now and then, so the stored condition counts in between. */
-export function lastFinding(
-  wanted: string,
+export function lastFinding<Type extends ConditionType>(
+  wanted: Type,
   { cluster }: ReadContext,
   { members }: Done,
-): Finding | undefined {
-  const stored = (cluster.status?.conditions ?? []) as readonly Finding[];
-  return [...(members?.maintenance.findings ?? []), ...stored].find(({ type }) => type === wanted);
+): Finding<Type> | undefined {
+  const known: Finding[] = [...(members?.maintenance.findings ?? []), ...(cluster.status?.conditions ?? [])];
+  return known.find((each): each is Finding & Finding<Type> => each.type === wanted);
 }
 
 function serverFindings(ctx: ReadContext, observed: Observed, done: Done, parts: Parts): Finding[] {
@@ -89,7 +90,7 @@ function serverFindings(ctx: ReadContext, observed: Observed, done: Done, parts:
   const { members, isSetUp, externalServers, running } = observed;
   if (externalServers !== undefined) return externalFindings(ctx, externalServers, parts.backups);
   const checked = (findings: readonly Finding[]): Finding[] => {
-    const isReady = findings.findLast(({ type }) => type === 'Ready')?.status === 'True';
+    const isReady = findCondition(findings, 'Ready')?.status === 'True';
     return [...findings, ...leaderFindings(ctx, observed.leader, { members, isReady })];
   };
   if (running === undefined || done.members === undefined)
@@ -148,10 +149,10 @@ function lastCopyWhilePaused({ mode, members }: Observed): Finding[] {
  */
 function consistent(found: readonly Finding[], mayBeReady = true): readonly Finding[] {
   const findings = quorumFirst(found);
-  const stalled = findings.findLast(({ type }) => type === 'Stalled');
+  const stalled = findCondition(findings, 'Stalled');
   if (stalled?.status !== 'True') return findings;
-  const types = mayBeReady ? ['Reconciling'] : ['Reconciling', 'Ready'];
-  return [...findings, ...types.map((type): Finding => ({ ...stalled, type, status: 'False' }))];
+  const notReady: Finding[] = mayBeReady ? [] : [{ ...stalled, type: 'Ready', status: 'False' }];
+  return [...findings, { ...stalled, type: 'Reconciling', status: 'False' }, ...notReady];
 }
 
 /** A lost quorum causes other findings, whose advice may be to delete a volume. Only a risk to key or volume is more urgent. */

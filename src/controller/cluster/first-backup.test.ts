@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { API_VERSION } from '../../api/cluster/resource.ts';
+import type { Condition } from '../../api/condition.ts';
 import { merge } from '../../api/testing/examples.ts';
 import { CronJob, Job } from '../../kube/kinds.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
@@ -13,7 +14,7 @@ const TIME = '2026-12-18T09:00:00Z';
 /** A cluster that serves, and whose bucket is being listed. */
 async function serving(spec: object = {}, login: 'True' | 'False' = 'True'): Promise<OperatorFixture> {
   const kube = new OperatorFixture();
-  const condition = {
+  const condition: Condition = {
     type: 'BackupLogin',
     status: login,
     reason: 'RoleFits',

@@ -1,6 +1,6 @@
 /** A label says which member claims to lead. Only a request shows whether it serves. */
 import type { ClusterStatus } from '../../api/cluster/status.ts';
-import type { Finding } from '../../kube/conditions.ts';
+import { findCondition, type Finding } from '../../api/condition.ts';
 import type { Member } from '../../model/members.ts';
 import type { Probe } from '../../openbao/probe.ts';
 import type { ReadContext } from '../model/context.ts';
@@ -77,7 +77,7 @@ function hasServedSinceLastChange(
   members: readonly Member[],
   leader: Member,
 ): boolean {
-  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  const ready = findCondition(status?.conditions, 'Ready');
   if (ready?.status !== 'True' || status?.leader !== leader.pod) return false;
   return members.every(({ since }) => since.getTime() <= Date.parse(ready.lastTransitionTime));
 }

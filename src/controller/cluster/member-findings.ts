@@ -1,6 +1,6 @@
 import { command } from '../../advice/actions.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
-import type { Finding } from '../../kube/conditions.ts';
+import type { Finding } from '../../api/condition.ts';
 import { absenceOf, type Member } from '../../model/members.ts';
 import { waitingFinding } from '../openbao/maintenance.ts';
 import { quorumFinding } from './quorum.ts';
@@ -31,17 +31,23 @@ export function clusterFindings(
   const loss = isSetUp ? findLoss(members) : undefined;
   const problem = loss?.reason === 'QuorumLost' ? loss.message : problemIn(members, spec);
   const message = [state, [problem, podless, idle].find(Boolean)].filter(Boolean).join('; ');
-  const finding = (
-    type: string,
-    is: boolean,
-    [yes, no]: readonly [Finding['reason'], Finding['reason']],
-  ): Finding =>
-    is ? { type, status: 'True', reason: yes, message } : { type, status: 'False', reason: no, message };
   return [
-    finding('Ready', well, ['Serving', 'MembersMissing']),
-    growthFinding(growing, left) ?? finding('Reconciling', left, ['Progressing', 'UpToDate']),
+    readyFinding(well, message),
+    growthFinding(growing, left) ?? reconcilingFinding(left, message),
     loss ?? notice,
   ];
+}
+
+function readyFinding(isReady: boolean, message: string): Finding {
+  return isReady
+    ? { type: 'Ready', status: 'True', reason: 'Serving', message }
+    : { type: 'Ready', status: 'False', reason: 'MembersMissing', message };
+}
+
+function reconcilingFinding(isChanging: boolean, message: string): Finding {
+  return isChanging
+    ? waitingFinding(message)
+    : { type: 'Reconciling', status: 'False', reason: 'UpToDate', message };
 }
 
 function isUpToDate(members: readonly Member[], { replicas }: ClusterSpec): boolean {
@@ -117,7 +123,7 @@ const DATA_MISSING: Finding = {
 };
 
 /** The conditions of a cluster in which a member looks ready, and is no help to the quorum: it has no vote yet, or is behind. */
-export function weakQuorumFindings(joined: Finding | undefined): Finding[] {
+export function weakQuorumFindings(joined: Finding<'MembersJoined'> | undefined): Finding[] {
   if (joined?.status !== 'Unknown') return [];
   const { reason, message } = joined;
   const ready: Finding = { type: 'Ready', status: 'False', reason: 'MembersMissing', message };
@@ -125,7 +131,7 @@ export function weakQuorumFindings(joined: Finding | undefined): Finding[] {
 }
 
 /** The conditions of a cluster with running members that are not in its Raft cluster. */
-export function apartFindings(joined: Finding | undefined): Finding[] {
+export function apartFindings(joined: Finding<'MembersJoined'> | undefined): Finding[] {
   if (joined?.status !== 'False') return [];
   return [
     { ...joined, type: 'Stalled', status: 'True' },

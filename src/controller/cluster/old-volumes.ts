@@ -1,6 +1,6 @@
 import type { OldVolume } from '../../api/cluster/status.ts';
+import type { Finding } from '../../api/condition.ts';
 import { Failure } from '../../base/failure.ts';
-import type { Finding } from '../../kube/conditions.ts';
 import { KubeFailure } from '../../kube/failure.ts';
 import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';

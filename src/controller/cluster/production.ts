@@ -1,5 +1,5 @@
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
-import type { Finding } from '../../kube/conditions.ts';
+import type { Finding } from '../../api/condition.ts';
 import { criticalAdvisoriesOf } from '../../model/advisories.ts';
 import { ACCEPT_ZONE, type Majority } from './majority.ts';
 

@@ -1,5 +1,5 @@
 import { command } from '../../advice/actions.ts';
-import type { Finding } from '../../kube/conditions.ts';
+import type { Finding } from '../../api/condition.ts';
 import type { ReadContext } from '../model/context.ts';
 import { absenceOf, type Member } from '../../model/members.ts';
 import { stateOfMember } from '../model/openbao.ts';
@@ -45,7 +45,7 @@ export async function withRaftState(
  * `Stalled` for a cluster that has lost its quorum; undefined for any other.
  * @param caution why the survivors may not have the newest data
  */
-export function quorumFinding(members: readonly Member[], caution?: string): Finding | undefined {
+export function quorumFinding(members: readonly Member[], caution?: string): Finding<'Stalled'> | undefined {
   const quorum = findLostQuorum(members);
   if (quorum === undefined) return undefined;
   const { lost, survivors } = quorum;

@@ -1,7 +1,6 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
-import { reportsOutage } from '../../api/condition.ts';
-import type { Finding } from '../../kube/conditions.ts';
+import { findCondition, reportsOutage, type Finding } from '../../api/condition.ts';
 import type { EventDetails } from '../../kube/events.ts';
 import type { Member } from '../../model/members.ts';
 import type { ReadContext } from '../model/context.ts';
@@ -150,8 +149,8 @@ function reportUpgrade(
 
 /** One event for each new phase of an upgrade. */
 function upgradeEvents({ conditions }: ClusterStatus, findings: readonly Finding[]): EventDetails[] {
-  const finding = findings.find(({ type }) => type === UPGRADED);
-  const last = conditions?.find(({ type }) => type === UPGRADED);
+  const finding = findCondition(findings, UPGRADED);
+  const last = findCondition(conditions, UPGRADED);
   if (finding === undefined || last === undefined || last.reason === finding.reason) return [];
   const { reason, message: note } = finding;
   return [{ type: isWarning(reason) ? 'Warning' : 'Normal', reason, action: 'Upgrade', note }];

@@ -1,5 +1,5 @@
 import { holdsDisks } from '../../api/cluster/disk-check.ts';
-import type { Finding } from '../../kube/conditions.ts';
+import type { Finding } from '../../api/condition.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
 import { memberNames } from '../../model/names.ts';

@@ -1,4 +1,5 @@
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
+import type { EventDetails } from '../../kube/events.ts';
 import { digestOf } from '../../seal-keys/keys.ts';
 import type { ReadContext } from '../model/context.ts';
 import type { StatusUpdate } from './status.ts';
@@ -32,7 +33,12 @@ export function reportSelfInit(
   const message =
     `spec.selfInit.requests, ${late.map(({ name }) => name).join(', ')}: no effect, because OpenBao was initialized before. Make the ` +
     'change with bao, and remove them. If no person can log in, do as the manual shows under "Log in"';
-  const event = { type: 'Warning', reason: 'SelfInitIgnored', action: 'SelfInit', note: message } as const;
+  const event: EventDetails = {
+    type: 'Warning',
+    reason: 'SelfInitIgnored',
+    action: 'SelfInit',
+    note: message,
+  };
   return {
     fields,
     findings: [{ type: TYPE, status: 'False', reason: 'ChangedTooLate', message }],

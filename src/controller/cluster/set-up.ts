@@ -1,6 +1,6 @@
-import type { Condition } from '../../api/condition.ts';
+import type { Condition, Finding } from '../../api/condition.ts';
+import type { Reason } from '../../api/reasons.ts';
 import { asFailure } from '../../base/failure.ts';
-import type { Finding } from '../../kube/conditions.ts';
 import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
@@ -222,6 +222,6 @@ function isDue(cluster: ClusterContext['cluster'], now: Date): boolean {
   );
 }
 
-function stalled(reason: Finding['reason'], message: string): SetUp {
+function stalled(reason: Reason<'Stalled'>, message: string): SetUp {
   return { ...UNDER_WAY, findings: [{ type: 'Stalled', status: 'True', reason, message }] };
 }

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
-import { mergeConditions, type Finding } from '../../kube/conditions.ts';
+import type { Finding } from '../../api/condition.ts';
+import { mergeConditions } from '../../kube/conditions.ts';
 import type { EventDetails } from '../../kube/events.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { ClusterContext } from '../model/context.ts';

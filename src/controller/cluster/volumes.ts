@@ -1,6 +1,6 @@
+import type { Finding } from '../../api/condition.ts';
 import { parseBytes } from '../../base/units.ts';
 import { matches } from '../../kube/apply.ts';
-import type { Finding } from '../../kube/conditions.ts';
 import { KubeFailure } from '../../kube/failure.ts';
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';

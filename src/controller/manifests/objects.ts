@@ -66,14 +66,14 @@ export function commonObjects(ctx: ClusterContext, sets: readonly string[]): Des
 export function memberObjects(
   ctx: ClusterContext,
   names: ClusterNames,
-  { secrets, now }: { readonly secrets: ClusterSecrets; readonly now: MembersNow },
+  { secrets, current }: { readonly secrets: ClusterSecrets; readonly current: MembersNow },
 ): Desired[] {
   const { operator, spec } = ctx;
   const there = operator.statefulSets.get(`${names.namespace}/${names.members}`);
-  const before = startOf(ctx, names, { secrets, now, readsFolders: true });
-  const start = keepsFolders(ctx, there, { image: now.image, restartOn: before.restartOn })
+  const before = startOf(ctx, names, { secrets, current, readsFolders: true });
+  const start = keepsFolders(ctx, there, { image: current.image, restartOn: before.restartOn })
     ? before
-    : startOf(ctx, names, { secrets, now, readsFolders: false });
+    : startOf(ctx, names, { secrets, current, readsFolders: false });
   const { certificateDigest: digest } = secrets;
   return [
     desired(ConfigMap, {
@@ -85,13 +85,13 @@ export function memberObjects(
       statefulSet({
         names,
         spec,
-        ...now,
+        ...current,
         ...start,
         predatesDefaults: predatesDefaults(there, operator.pods.get(`${names.namespace}/${names.members}-0`)),
-        proxy: proxyOf(there, { names, spec, image: now.image, ...start }, secrets),
+        proxy: proxyOf(there, { names, spec, image: current.image, ...start }, secrets),
         keySecret: secrets.keySecret,
         volumeSize: there?.spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.storage,
-        auditClaim: there ? auditClaimIn(there) : wantedAuditClaim(ctx, names, now.replicas),
+        auditClaim: there ? auditClaimIn(there) : wantedAuditClaim(ctx, names, current.replicas),
         certificate: [digest, certificateSince(there, digest, operator.now())],
       }),
     ),
@@ -108,11 +108,11 @@ function startOf(
   names: ClusterNames,
   {
     secrets,
-    now,
+    current,
     readsFolders,
-  }: { readonly secrets: ClusterSecrets; readonly now: MembersNow; readonly readsFolders: boolean },
+  }: { readonly secrets: ClusterSecrets; readonly current: MembersNow; readonly readsFolders: boolean },
 ): Start {
-  const { image } = now;
+  const { image } = current;
   const configurationFor = (members: number, joins?: ClusterNames): string => {
     const { unsealKeyId, previousKeyId } = secrets;
     const input = { image, readsFolders, members, unsealKeyId, previousKeyId, joins };
@@ -123,7 +123,7 @@ function startOf(
   const { annotations: identity } = spec.serviceAccountTemplate?.metadata ?? {};
   return {
     readsFolders,
-    configuration: configurationFor(now.replicas, now.joins),
+    configuration: configurationFor(current.replicas, current.joins),
     // A running member has found its peers, so a changed peer list needs no restart.
     restartOn: digestOf(
       [

@@ -1,5 +1,5 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import type { Finding } from '../../kube/conditions.ts';
+import type { Finding } from '../../api/condition.ts';
 import type { Stored } from '../../kube/object.ts';
 
 type Metadata = Stored<OpenBaoCluster>['metadata'];

@@ -1,7 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
+import type { Finding } from '../../api/condition.ts';
 import type { Failure } from '../../base/failure.ts';
-import type { Finding } from '../../kube/conditions.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
 import type { Probe } from '../../openbao/probe.ts';

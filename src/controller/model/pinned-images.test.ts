@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import { wordAdvice } from '../../advice/advice.ts';
 import { attentionFor } from '../../advice/attention.ts';
 import { adviceSubject, conditionOf } from '../../advice/subject.ts';
+import type { ConditionType } from '../../api/reasons.ts';
 import { merge } from '../../api/testing/examples.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
@@ -17,7 +18,7 @@ const PATCH = `--patch='{"spec":{"backup":{"executorImage":null}}}'`;
 const NOT_FOUND = { waiting: { reason: 'ErrImagePull', message: 'not found' } };
 
 const observed = (kube: OperatorFixture) => ({ cluster: kube.get(OpenBaoClusters, 'bao') as never });
-const condition = (kube: OperatorFixture, type: string) => conditionOf(observed(kube), type);
+const condition = (kube: OperatorFixture, type: ConditionType) => conditionOf(observed(kube), type);
 const listingImage = (kube: OperatorFixture) =>
   kube.get(Job, LISTING)?.spec?.template.spec?.containers[0]?.image;
 

@@ -1,8 +1,9 @@
 import { conditionMessage } from '../../advice/advice.ts';
 import { adviceOnImages } from '../../advice/on-images.ts';
 import { IMAGE_FIELDS, type PinnedImage } from '../../api/cluster/pinned-images.ts';
+import type { Finding } from '../../api/condition.ts';
 import { podOf } from '../../health/job-outcome.ts';
-import { isTrue, type Finding } from '../../kube/conditions.ts';
+import { isTrue } from '../../kube/conditions.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { isPartOf } from '../../model/names.ts';
@@ -48,7 +49,8 @@ export function pullMessage({ names }: ReadContext, ...pinned: readonly PinnedIm
 
 /** The condition `ImagesPulled`, once a pull has failed. */
 export function pulledFindings(ctx: ReadContext, pinned: readonly PinnedImage[]): Finding[] {
-  const [type, message] = ['ImagesPulled', pullMessage(ctx, ...pinned)];
+  const type = 'ImagesPulled';
+  const message = pullMessage(ctx, ...pinned);
   if (message !== undefined) return [{ type, status: 'False', reason: 'PullFailed', message }];
   return ctx.cluster.status?.conditions?.some((condition) => condition.type === type)
     ? [

@@ -7,9 +7,9 @@ import { delaysBackups } from './rollout.ts';
 const NOW = new Date('2026-07-01T12:00:00Z');
 const ago = (minutes: number): Date => new Date(NOW.getTime() - minutes * 60_000);
 
-function since(type: string, minutes: number): Condition[] {
+function since(type: 'Reconciling' | 'Stalled', minutes: number): Condition[] {
   const lastTransitionTime = ago(minutes).toISOString();
-  return [{ type, status: 'True', reason: 'Any', message: '', lastTransitionTime }];
+  return [{ type, status: 'True', reason: 'MemberStuck', message: '', lastTransitionTime }];
 }
 
 const well = [0, 1, 2].map((ordinal) => member(ordinal, { current: true }));

@@ -57,9 +57,8 @@ export function isProgressing(rollout: RolloutProgress): boolean {
 
 /** When the change has begun: now, if the status does not have it yet. */
 function startOf({ conditions = [], now }: RolloutProgress): number {
-  const isTrue = (wanted: string): Condition | undefined =>
-    conditions.find(({ type, status }) => type === wanted && status === 'True');
   // A stalled cluster makes no progress, however recent the condition is.
   if (blockingStall(conditions) !== undefined) return 0;
-  return new Date(isTrue('Reconciling')?.lastTransitionTime ?? now).getTime();
+  const reconciling = conditions.find(({ type, status }) => type === 'Reconciling' && status === 'True');
+  return new Date(reconciling?.lastTransitionTime ?? now).getTime();
 }

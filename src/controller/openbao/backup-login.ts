@@ -1,4 +1,5 @@
-import type { Finding } from '../../kube/conditions.ts';
+import type { Finding } from '../../api/condition.ts';
+import type { Reason } from '../../api/reasons.ts';
 import { checkedRole, OWN_AUTH_PATH, SNAPSHOT_PATH } from '../../model/backup-login.ts';
 import { DEFAULT_BACKUP_ROLE, givenAuthPath, hasDefaultLogins } from '../model/default-logins.ts';
 import type { OpenBaoTarget, Send } from '../model/openbao.ts';
@@ -71,7 +72,7 @@ export async function checkBackupLogin(
   return { mount, finding: failed('PolicyMissing', message) };
 }
 
-function failed(reason: Finding['reason'], message: string): Finding {
+function failed(reason: Reason<'BackupLogin'>, message: string): Finding {
   return { type: BACKUP_LOGIN, status: 'False', reason, message };
 }
 

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { Finding } from '../../kube/conditions.ts';
+import type { Finding } from '../../api/condition.ts';
 import { subjectOf } from '../../model/backup-login.ts';
 import type { Send } from '../model/openbao.ts';
 

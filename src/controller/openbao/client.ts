@@ -1,8 +1,8 @@
 import * as z from 'zod';
+import type { Finding } from '../../api/condition.ts';
 import { isRefusedFor } from '../../openbao/refusal.ts';
 import { Failure } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
-import type { Finding } from '../../kube/conditions.ts';
 import { readLagging } from '../../openbao/replication.ts';
 import { readStates } from '../../openbao/leader.ts';
 import type { ClusterAccess, StandIn } from '../../openbao/node.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { command } from '../../advice/actions.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { Finding } from '../../api/condition.ts';
 import { asFailure, Failure, sentence, withoutStop } from '../../base/failure.ts';
-import type { Finding } from '../../kube/conditions.ts';
 import { EMERGENCY_LOGIN, EMERGENCY_MINUTES } from '../../model/emergency-login.ts';
 import type { Send } from '../model/openbao.ts';
 import { adminTokenHint } from './admin-token.ts';

@@ -3,6 +3,7 @@ import { wordAdvice } from '../../advice/advice.ts';
 import { attentionFor, hintsFor } from '../../advice/attention.ts';
 import { adviceSubject } from '../../advice/subject.ts';
 import { DEFAULT_AUDIENCE } from '../../api/audience.ts';
+import type { ConditionType } from '../../api/reasons.ts';
 import { CronJob, Job, Secret } from '../../kube/kinds.ts';
 import { OWN_AUTH_PATH } from '../../model/backup-login.ts';
 import { jobFromCronJob } from '../../model/job-from-cron-job.ts';
@@ -60,7 +61,7 @@ class Cluster extends RunningCluster {
     await this.run(4);
   }
 
-  condition(type: string): string {
+  condition(type: ConditionType): string {
     const { status, reason } = this.cluster.status?.conditions?.find((one) => one.type === type) ?? {};
     return `${status} ${reason}`;
   }

@@ -1,6 +1,6 @@
+import type { Finding } from '../../api/condition.ts';
 import { sentence, withoutStop } from '../../base/failure.ts';
 import { uncountedOutcomes } from '../../health/history.ts';
-import type { Finding } from '../../kube/conditions.ts';
 import { outcomesOf, runsOf } from '../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';

@@ -1,5 +1,5 @@
+import type { Finding } from '../../api/condition.ts';
 import { Failure } from '../../base/failure.ts';
-import type { Finding } from '../../kube/conditions.ts';
 import { healthSchema } from '../../openbao/node.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';

@@ -1,5 +1,5 @@
+import type { Finding } from '../../api/condition.ts';
 import { sentence, withoutStop, type Failure } from '../../base/failure.ts';
-import type { Finding } from '../../kube/conditions.ts';
 
 /** Condition for whether the operator can log in. */
 export const OPERATOR_ACCESS = 'OperatorAccess';

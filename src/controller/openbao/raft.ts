@@ -1,8 +1,8 @@
 import * as z from 'zod';
+import type { Finding } from '../../api/condition.ts';
 import { isRefusedFor } from '../../openbao/refusal.ts';
 import { command } from '../../advice/actions.ts';
 import { Failure } from '../../base/failure.ts';
-import type { Finding } from '../../kube/conditions.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import { memberNames, RAFT_PORT, type ClusterNames } from '../../model/names.ts';
 import type { Peer, Send } from '../model/openbao.ts';

@@ -1,6 +1,6 @@
 import type { RestoreRefusal, RestoreStatus } from '../../api/restore.ts';
 import { withoutStop } from '../../base/failure.ts';
-import { ENDS, isInitRestore, type Phase } from '../../model/restores.ts';
+import { isEnd, isInitRestore, type Phase } from '../../model/restores.ts';
 import { failedMessage, refusedMessage } from './failed-message.ts';
 import type { Observed } from './observed.ts';
 import { phaseOf, PHASES } from './phases.ts';
@@ -32,7 +32,7 @@ export function decide(seen: Observed): Step {
   const message = row.message(seen);
   const kept = keep?.(seen);
   if (phase === 'Failed') return { act, progress: { ...failed(message, seen, kept?.refusal), ...kept } };
-  const poll = ENDS.has(phase) ? {} : { requeueAfter: POLL_INTERVAL };
+  const poll = isEnd(phase) ? {} : { requeueAfter: POLL_INTERVAL };
   return { act, progress: { phase, message, ...kept, ...poll } };
 }
 

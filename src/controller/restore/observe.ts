@@ -1,3 +1,4 @@
+import { findCondition } from '../../api/condition.ts';
 import { CronJob, Job } from '../../kube/kinds.ts';
 import { withStorageHint } from '../../health/conditions.ts';
 import { storageHint } from '../manifests/network-policies.ts';
@@ -59,7 +60,7 @@ function obstacleTo(ctx: RestoreReadContext): string | undefined {
 function whyNotReady(ctx: RestoreReadContext): string | undefined {
   const { cluster, names, spec } = ctx;
   if (spec.paused) return pauseOf(ctx);
-  const ready = cluster.status?.conditions?.find(({ type }) => type === 'Ready');
+  const ready = findCondition(cluster.status?.conditions, 'Ready');
   return cluster.status?.initialized === true && ready?.status === 'True'
     ? undefined
     : `OpenBaoCluster ${names.cluster} is not ready: ${ready?.message ?? 'it is new'}`;

@@ -1,6 +1,7 @@
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { sentence, withoutStop } from '../../base/failure.ts';
 import type { Outcome } from '../../health/job-outcome.ts';
+import type { Phase } from '../../model/restores.ts';
 import { completedMessage } from './completed-message.ts';
 import { AUDIT_READ, AUDIT_TIMEOUT, AUDIT_WAIT, notChecked } from './audit-rows.ts';
 import { whyRefused } from './doubts.ts';
@@ -320,6 +321,6 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
 
 /** The phase of a restore that has not ended. */
 export function phaseOf({ status }: Pick<OpenBaoRestore, 'status'>): keyof typeof PHASES {
-  const { phase = 'Pending' } = status ?? {};
+  const phase: Phase = status?.phase ?? 'Pending';
   return phase in PHASES ? (phase as keyof typeof PHASES) : 'Pending';
 }

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
+import type { OpenBaoRestore, RestoreFinding, RestoreStatus } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
-import { mergeConditions, type Finding } from '../../kube/conditions.ts';
+import { mergeConditions } from '../../kube/conditions.ts';
 import type { Result } from '../../kube/controller.ts';
 import type { Key, Stored } from '../../kube/object.ts';
 import type { Operator } from '../model/operator.ts';
-import { ENDS, hasBegun, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
+import { hasBegun, hasEnded, isEnd, OpenBaoRestores } from '../../model/restores.ts';
 import { endSidecarsOf, isKept, letGo, perform } from './act.ts';
 import { abandonJob, bind, hasLostCluster } from './binding.ts';
 import { restoreContextOf, timeInPhase, type RestoreContext } from './context.ts';
@@ -60,7 +60,7 @@ async function continueRestore(
   }
   const progress = await step(ctx);
   const result = await writeProgress(operator, restore, progress, signal);
-  if (hasEnded({ status: progress })) recordEnd(ctx, progress);
+  recordEnd(ctx, progress);
   return result;
 }
 
@@ -109,16 +109,16 @@ export function statusAfter(
     ...changes,
     phaseTime: isNew ? time : before.phaseTime,
     ...(isNew && changes.phase === 'Restoring' && { startTime: before.startTime ?? time }),
-    ...(isNew && ENDS.has(changes.phase) && { completionTime: time }),
+    ...(isNew && isEnd(changes.phase) && { completionTime: time }),
     observedGeneration: generation,
     conditions: mergeConditions(before.conditions ?? [], findingsFor(progress), { now, generation }),
   };
 }
 
 /** Complete is for users; Reconciling and Stalled are for tools that know only the standard conditions. */
-function findingsFor({ phase, message }: RestoreProgress): Finding[] {
-  const isOver = ENDS.has(phase);
-  const finding = (type: string, isTrue: boolean): Finding => ({
+function findingsFor({ phase, message }: RestoreProgress): RestoreFinding[] {
+  const isOver = isEnd(phase);
+  const finding = (type: RestoreFinding['type'], isTrue: boolean): RestoreFinding => ({
     type,
     status: isTrue ? 'True' : 'False',
     reason: phase,
@@ -147,10 +147,12 @@ async function writeProgress(
   return requeueAfter === undefined ? {} : { requeueAfter };
 }
 
+/** Records the end of a restore, if this step has ended it. */
 function recordEnd(
   { operator, cluster, restore }: RestoreContext,
   { phase, message }: RestoreProgress,
 ): void {
+  if (!isEnd(phase)) return;
   // The restore invalidates what the last maintenance found.
   operator.maintenanceSchedule.forget(cluster.metadata);
   for (const object of [restore, cluster]) {

@@ -5,7 +5,9 @@ import type { Stored } from '../../kube/object.ts';
 import { judge } from './check.ts';
 
 const ready = (status: 'True' | 'False', message: string): ClusterStatus => ({
-  conditions: [{ type: 'Ready', status, message, reason: 'x', lastTransitionTime: '2026-07-01T12:00:00Z' }],
+  conditions: [
+    { type: 'Ready', status, message, reason: 'Serving', lastTransitionTime: '2026-07-01T12:00:00Z' },
+  ],
 });
 
 /** The output for a cluster with this status, and the code of the failure. */

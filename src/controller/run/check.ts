@@ -1,4 +1,5 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { findCondition } from '../../api/condition.ts';
 import { Failure } from '../../base/failure.ts';
 import { KubeClient } from '../../kube/client.ts';
 import { connect } from '../../kube/connect.ts';
@@ -47,7 +48,7 @@ const SEALED = 'a member is sealed';
 
 function problemOf({ status }: Stored<OpenBaoCluster>): string | undefined {
   if (status?.sealed === true) return SEALED;
-  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  const ready = findCondition(status?.conditions, 'Ready');
   return ready?.status === 'True'
     ? undefined
     : `is not ready: ${ready?.message ?? 'the operator has not reconciled it yet'}`;

@@ -63,7 +63,7 @@ test('a failed run keeps what is known of the last backup', async () => {
 
 test('retention that is held is reported until a run deletes again', async () => {
   const inventory = { count: 7, bytes: 35_000 };
-  const held = { reason: 'EntriesLost', message: '', key: 'k' };
+  const held = { reason: 'EntriesLost' as const, message: '', key: 'k' };
   const isHeld = 'openbao_cluster_condition{type="RetentionHeld",status="True",reason="EntriesLost"} 1';
   expect(await after('backup', '2026-12-02T03:00:11Z', { backup, inventory, held })).toContain(isHeld);
   expect(await after('backup', '2026-12-03T03:00:00Z', 'store-unreachable')).toContain(isHeld);

@@ -61,7 +61,7 @@ describe('a report that is too long', () => {
     };
     const predecessor = { count: 8, newest: key, finished: time };
     const inventory = { count: 30, bytes: 1e10, newest: key, oldest: key, unusable: key, predecessor };
-    const held = { reason: 'EntriesLost', message: text, key, lastGood: key };
+    const held = { reason: 'EntriesLost' as const, message: text, key, lastGood: key };
     const rehearsal = { key, made: time, finished: time, level: 4, seconds: 9, why: text } as const;
     return [
       { backup: made, held, inventory, recent: [made, older, older, older, older], notes: [text] },

@@ -18,8 +18,8 @@ export function verdictOn(
   const unusable = findUnusable(catalogue, query);
   const misdated = findMisdated(catalogue.backups, latest, query.before);
   const further: ReportedDoubt[] = [
-    ...(unusable === undefined ? [] : [{ reason: 'Unusable', alternative: unusable }]),
-    ...(misdated === undefined ? [] : [{ reason: 'Misdated', alternative: misdated.key }]),
+    ...(unusable === undefined ? [] : [{ reason: 'Unusable' as const, alternative: unusable }]),
+    ...(misdated === undefined ? [] : [{ reason: 'Misdated' as const, alternative: misdated.key }]),
   ];
   const [doubt] = [...doubts.map(({ reason, alternative }) => ({ reason, alternative })), ...further];
   if (doubt === undefined) return { latest: latest.key };

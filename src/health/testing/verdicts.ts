@@ -14,7 +14,7 @@ function candidate(day: number, about: string, ...loses: string[]): Candidate {
 /** What an executor reports after one engine was removed on the 15th, and another on the 18th. */
 export const TWO_LOSSES = {
   latest: keyOfDay(18),
-  doubt: { reason: 'EntriesLost', alternative: keyOfDay(14) },
+  doubt: { reason: 'EntriesLost' as const, alternative: keyOfDay(14) },
   candidates: [
     candidate(18, 'the latest backup', 'a KV engine with 10 secrets', 'a transit engine with 1 key'),
     candidate(
@@ -29,7 +29,7 @@ export const TWO_LOSSES = {
 
 /** `status.backup.retentionHeld` for {@link TWO_LOSSES}. */
 export const HELD_FOR_TWO = {
-  reason: 'EntriesLost',
+  reason: 'EntriesLost' as const,
   message: 'two secrets engines are gone',
   backup: keyOfDay(18),
   lastGood: keyOfDay(14),

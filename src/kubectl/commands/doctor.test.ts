@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import type { Condition } from '../../api/condition.ts';
 import type { KubeClient } from '../../kube/client.ts';
 import type { Outcome } from '../../health/job-outcome.ts';
 import type { Words } from '../../base/words.ts';
@@ -59,10 +60,10 @@ test('fails while the newest object in the bucket is unusable, whatever the stat
 });
 
 test('fails if the CronJob that it has tested differs from the spec', () => {
-  const conditions = [
+  const conditions: Condition[] = [
     {
       type: 'BackupReady',
-      status: 'False' as const,
+      status: 'False',
       reason: 'NotApplied',
       message: '',
       lastTransitionTime: ENDED,
@@ -86,7 +87,7 @@ test('a requested listing that has failed is not waited for', () => {
 });
 
 test('keeps failing after the operator has noticed the loss, until there is a newer backup', () => {
-  const unusable = { reason: 'BackupMissing', backup: 'b' };
+  const unusable = { reason: 'BackupMissing' as const, backup: 'b' };
   const noticed = { cluster: changedCluster({ backup: { count: 0, lastSuccess: undefined, unusable } }) };
   expect(resultOf(outcomeOf(listing()), noticed).exitCode).toBe(25);
   expect(resultOf(outcomeOf(listing('c')), noticed).exitCode).toBe(0);

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { Reason } from '../../api/reasons.ts';
 import type { ReportedResult } from '../../api/report.ts';
 import { FAILURES } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
@@ -143,7 +144,7 @@ function exitCodeOfCopies({ cluster }: ClusterState, checks: readonly CopyCheck[
   return checks.find(({ exitCode }) => exitCode !== 0)?.exitCode ?? (isAnyFailing ? FAILURES.config.exit : 0);
 }
 
-function hasReason({ status }: OpenBaoCluster, wanted: string): boolean {
+function hasReason({ status }: OpenBaoCluster, wanted: Reason): boolean {
   return status?.conditions?.some(({ reason }) => reason === wanted) === true;
 }
 

@@ -18,7 +18,7 @@ const TYPED = ['--context=east', '--namespace=team'];
 const spec = {
   backup: { target: { bucket: 'backups' }, copies: [{ name: 'offsite', target: { bucket: 'other' } }] },
 };
-const retentionHeld = { reason: 'EntriesLost', message: 'an engine is gone', backup: keyOfDay(18) };
+const retentionHeld = { reason: 'EntriesLost' as const, message: 'an engine is gone', backup: keyOfDay(18) };
 
 /** The failure of a command of the plugin, for a cluster with this `status.backup`. */
 async function failureOf(line: string, backup: object, kube = new ApiFixture()): Promise<Failure> {
@@ -91,7 +91,7 @@ test('a hold refuses latest only if the executor has reported no verdict', () =>
 });
 
 test('latest is refused if the only backups are dated in the future', () => {
-  const verdict = { latest: keyOfDay(18), doubt: { reason: 'DatedInFuture' } };
+  const verdict = { latest: keyOfDay(18), doubt: { reason: 'DatedInFuture' as const } };
   expect(() => choose({ status: { backup: { verdict } } }, {})).toThrow('is dated in the future');
 });
 

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import type { DoubtReason } from '../../api/report.ts';
 import { shortId } from '../../archive/short-id.ts';
 import type { BackupMade } from '../../health/history.ts';
 import type { Words } from '../../base/words.ts';
@@ -98,7 +99,7 @@ test('needs a token for external servers only', () => {
 });
 
 const predecessor = { count: 8, backup: 'prod/bao/old.snap', time: '2026-12-10T03:00:00Z' };
-const retentionHeld = { reason: 'EntriesLost', message: 'secret/ is gone', backup: newest.key };
+const retentionHeld = { reason: 'EntriesLost' as const, message: 'secret/ is gone', backup: newest.key };
 const lastFailure = { time: newest.time, job: 'job', code: 'code', message: '', damaged: [newest.key] };
 const withStatus = (more: object): { status: typeof status } => ({
   status: { backup: { ...status.backup, ...more } },
@@ -159,7 +160,7 @@ test("takes the predecessor's latest backup while the cluster has none of its ow
   expect(choose({ status: { backup: { predecessor } } }, {}).source).toEqual({});
 });
 
-test.each(['Restored', 'Unusable', 'OfALaterRelease'])(
+test.each(['Restored', 'Unusable', 'OfALaterRelease'] as DoubtReason[])(
   "refuses the latest backup for the executor's doubt %s, and offers both",
   (reason) => {
     const verdict = { latest: newest.key, doubt: { reason, alternative: older.key } };
@@ -226,7 +227,7 @@ test.each([
   [{}, 'a newer backup, lost.snap, is gone from the bucket'],
   [{ backup: 'lost.snap' }, 'it is gone from the bucket'],
 ])('with %j, warns that the latest backup is missing', (selector, warning) => {
-  const unusable = { reason: 'BackupMissing', backup: 'lost.snap' };
+  const unusable = { reason: 'BackupMissing' as const, backup: 'lost.snap' };
   const cluster = { metadata: { name: 'bao', namespace: 'prod' }, ...withStatus({ unusable }) };
   expect(describeRestore(cluster as never, choose(cluster, selector), new Date())).toContain(
     `Warning   ${warning}`,
@@ -322,7 +323,7 @@ test('offers candidates by their IDs, with the time', () => {
   const [good, latest] = [17, 18].map(
     (day) => `prod/bao/202612${day}T030000.000Z-scheduled-0123abcd.snap`,
   ) as [string, string];
-  const verdict = { latest, doubt: { reason: 'Restored', alternative: good } };
+  const verdict = { latest, doubt: { reason: 'Restored' as const, alternative: good } };
   expect(() => choose({ status: { backup: { verdict } } }, {})).toThrow(
     expect.objectContaining({
       hint: expect.stringMatching(
@@ -336,7 +337,7 @@ test('offers a candidate in the folder of another cluster by its full name', () 
   const [good = '', latest = ''] = ['old', 'bao'].map(
     (name) => `prod/${name}/20261218T030000.000Z-manual-0123abcd.snap`,
   );
-  const verdict = { latest, doubt: { reason: 'Restored', alternative: good } };
+  const verdict = { latest, doubt: { reason: 'Restored' as const, alternative: good } };
   expect(() => choose({ status: { backup: { verdict } } }, {})).toThrow(
     expect.objectContaining({ hint: expect.stringMatching(new RegExp(`--backup=${good}$`, 'm')) }),
   );

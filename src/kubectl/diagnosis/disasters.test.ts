@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { Condition } from '../../api/condition.ts';
+import type { ConditionType, Reason } from '../../api/reasons.ts';
 import { Secret } from '../../kube/kinds.ts';
 import { describeCluster } from '../render/status.ts';
 import { readClusterState, type ClusterState } from '../state/cluster-state.ts';
@@ -10,8 +11,12 @@ import { overviewOf, type Overview } from './overview.ts';
 const { now, pods } = stateOf('prod');
 const ago = (minutes: number): string => new Date(now.getTime() - minutes * 60_000).toISOString();
 
-function condition(type: string, status: Condition['status'], reason: string): Condition {
-  return { type, status, reason, message: `why ${reason}`, lastTransitionTime: ago(5) };
+function condition<Type extends ConditionType>(
+  type: Type,
+  status: Condition['status'],
+  reason: Reason<Type>,
+): Condition {
+  return { type, status, reason, message: `why ${reason}`, lastTransitionTime: ago(5) } as Condition;
 }
 
 const READY = condition('Ready', 'True', 'Serving');
@@ -75,7 +80,7 @@ test.each([
   ['WrongSealKey', 'openbao seal-key load FILE --for=prod'],
   ['RestoreFailed', 'describe openbaorestore prod-init'],
   ['NoBackup', 'describe openbaocluster prod'],
-])('KEYFILE-5: a cluster whose initFrom is blocked by %s has one problem', (reason, command) => {
+] as const)('KEYFILE-5: a cluster whose initFrom is blocked by %s has one problem', (reason, command) => {
   const conditions = [
     ...WAITING,
     condition('Initialized', 'False', reason),
@@ -183,7 +188,7 @@ const CORRUPT = {
 const STRANDED = {
   conditions: [
     {
-      type: 'PodScheduled',
+      type: 'PodScheduled' as const,
       status: 'False',
       reason: 'Unschedulable',
       message: '1 node(s) had volume node affinity conflict.',
@@ -283,7 +288,13 @@ function withBrokenPod(metadata: object, conditions: object[]): string {
 test('a member that a finalizer holds is Terminating, and not sealed', () => {
   const labels = { ...pods[0]?.metadata.labels, 'openbao-sealed': 'true' };
   const text = withBrokenPod({ deletionTimestamp: ago(1), labels }, [
-    condition('Ready', 'False', 'PodCompleted'),
+    {
+      type: 'Ready',
+      status: 'False',
+      reason: 'PodCompleted',
+      message: 'why PodCompleted',
+      lastTransitionTime: ago(5),
+    },
   ]);
   expect(text).toMatch(/prod-\d: Terminating, and should be gone by now.*finalizers/);
   expect(text).not.toMatch(/\bsealed|delete pod/);
@@ -377,7 +388,7 @@ test('a cluster without a leader is not healthy, even while its condition is', (
 
 /** A cluster that `spec.initFrom` has started some minutes ago. */
 function afterInit(
-  reason: string,
+  reason: Reason<'Initialized'>,
   initFrom: object,
   found: ClusterStatus['initFrom'],
   minutes = 5,

@@ -16,7 +16,7 @@ function withSealed(...names: string[]): ClusterState['pods'] {
   return pods.map((pod) => {
     if (!names.includes(pod.metadata.name)) return pod;
     const labels = { ...pod.metadata.labels, 'openbao-sealed': 'true', 'openbao-active': 'false' };
-    const conditions = [{ type: 'Ready', status: 'False', lastTransitionTime: LONG_AGO }];
+    const conditions = [{ type: 'Ready' as const, status: 'False', lastTransitionTime: LONG_AGO }];
     return { ...pod, metadata: { ...pod.metadata, labels }, status: { conditions } };
   });
 }

@@ -63,13 +63,15 @@ test('a restore from a copy needs no backup in the first store, but refuses an u
   expect(() => choose(emptied, { copy: 'ofsite' })).toThrow(
     expect.objectContaining({ hint: 'It has offsite.' }),
   );
-  const retentionHeld = { reason: 'EntriesLost', message: 'half is gone', backup: KEY };
+  const retentionHeld = { reason: 'EntriesLost' as const, message: 'half is gone', backup: KEY };
   const held = { ...cluster, status: { backup: { retentionHeld } } };
   expect(() => choose(held, { copy: 'offsite' })).toThrow('half is gone');
 });
 
 test('status and doctor report a failing copy with its fix', () => {
-  const copies = [{ name: 'offsite', target: 'gcs://far', reason: 'CopyFailed', message: 'no response' }];
+  const copies = [
+    { name: 'offsite', target: 'gcs://far', reason: 'CopyFailed' as const, message: 'no response' },
+  ];
   const state = stateOf('prod', { cluster: changedCluster({ backup: { copies } } satisfies ClusterStatus) });
   const text = String(describeCluster(overviewOf(state), state.now));
   expect(text).toMatch(

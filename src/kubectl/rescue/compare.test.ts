@@ -96,7 +96,7 @@ describe('RESCUE-7: a cluster without a backup in its status', () => {
       'that a wrong clock has dated before the latest',
       {
         rows: [rowOf(KEY, 101), rowOf(OTHER_KEY, 90)],
-        verdict: { latest: OTHER_KEY, doubt: { reason: 'Misdated', alternative: KEY } },
+        verdict: { latest: OTHER_KEY, doubt: { reason: 'Misdated' as const, alternative: KEY } },
       },
       /index 101/,
     ],

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { Condition } from '../../api/condition.ts';
+import type { ConditionType } from '../../api/reasons.ts';
 import { Failure } from '../../base/failure.ts';
 import { CronJob } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -30,7 +31,7 @@ export async function findBackupCronJob(
       hint: 'Add it, with the bucket that backups go to.',
     });
   }
-  const unmet = (wanted: string): Condition | undefined =>
+  const unmet = (wanted: ConditionType): Condition | undefined =>
     status?.conditions?.find(({ type, status: is }) => type === wanted && is !== 'True');
   if (unmet('Initialized') !== undefined) {
     throw new Failure('config', `${cluster.metadata.name} still waits for the data of spec.initFrom`, {

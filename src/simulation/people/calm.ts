@@ -1,3 +1,5 @@
+import type { Condition } from '../../api/condition.ts';
+import type { ConditionType } from '../../api/reasons.ts';
 import { bestOf } from '../model/better-backup.ts';
 import type { Status } from '../model/probes.ts';
 import type { CalmEnd, Scene } from '../model/scene.ts';
@@ -18,18 +20,18 @@ const PAUSES = [MINUTE, MINUTE, 15 * MINUTE, DAY + HOUR, DAY + HOUR];
 /** How often a person looks, and acts on what is printed. */
 const ROUNDS = PAUSES.length;
 /** The conditions that can keep a cluster from being healthy, causes first, with the status that is bad. */
-const OBSTACLES = Object.entries({
-  Initialized: 'False',
-  Stalled: 'True',
-  Ready: 'False',
-  OperatorAccess: 'False',
-  PredecessorBackups: 'True',
-  RetentionHeld: 'True',
-  BackupReady: 'False',
-  BackupHealthy: 'False',
-  BackupRestorable: 'False',
-  BackupsIntact: 'False',
-});
+const OBSTACLES: readonly (readonly [ConditionType, Condition['status']])[] = [
+  ['Initialized', 'False'],
+  ['Stalled', 'True'],
+  ['Ready', 'False'],
+  ['OperatorAccess', 'False'],
+  ['PredecessorBackups', 'True'],
+  ['RetentionHeld', 'True'],
+  ['BackupReady', 'False'],
+  ['BackupHealthy', 'False'],
+  ['BackupRestorable', 'False'],
+  ['BackupsIntact', 'False'],
+];
 
 /** Ends every fault of the store, and takes back what people have switched off or pinned. */
 export function endFaults({ world, site }: Scene): void {

@@ -1,5 +1,6 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import type { Condition } from '../../api/condition.ts';
+import { findCondition, type Condition } from '../../api/condition.ts';
+import type { ConditionType } from '../../api/reasons.ts';
 import { Deployment, Namespace, Secret, ServiceAccount } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
@@ -88,7 +89,8 @@ export class KubernetesSite implements Site {
 
   /** Whether a rotation of the seal key is under way. */
   get isRotating(): boolean {
-    return !['Completed', 'Failed', undefined].includes(this.resource?.status?.sealKeyRotation?.phase);
+    const phase = this.resource?.status?.sealKeyRotation?.phase;
+    return phase !== undefined && phase !== 'Completed' && phase !== 'Failed';
   }
 
   /** Whether a leader serves the clients of the Service. */
@@ -97,8 +99,8 @@ export class KubernetesSite implements Site {
   }
 
   /** A condition of the OpenBaoCluster. */
-  condition(type: string): Condition | undefined {
-    return this.resource?.status?.conditions?.find((condition) => condition.type === type);
+  condition<Type extends ConditionType>(type: Type): Condition<Type> | undefined {
+    return findCondition(this.resource?.status?.conditions, type);
   }
 
   /** Whether the operator has had the time that it may take to notice what others did to the bucket at `time`. */

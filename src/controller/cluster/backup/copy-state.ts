@@ -2,10 +2,10 @@ import { acceptanceOffer, remarkOnKeepLostFor } from '../../../advice/acceptance
 import { conditionMessage, type Advice } from '../../../advice/advice.ts';
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { CopySpec } from '../../../api/cluster/copies.ts';
+import type { Finding } from '../../../api/condition.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { isSameLocation } from '../../../api/target-location.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
-import type { Finding } from '../../../kube/conditions.ts';
 import { BACKUP_COPIED, isFailing, type CopyStatus } from '../../../health/copies.ts';
 import type { BackupStatus } from '../../../health/history.ts';
 import { lateFrom } from '../../../health/schedule.ts';
@@ -17,7 +17,7 @@ import type { ObservedBackups } from './observe.ts';
 
 /** The state of one copy. */
 export interface CopyState {
-  readonly reason: Reason;
+  readonly reason: Reason<'BackupCopied'>;
   readonly message: string;
 }
 
@@ -115,7 +115,7 @@ export function copiedFindings({ cluster, names }: ReadContext, backups: BackupS
         : (['True', copies] as const);
   const says = shown.map((copy) => `copy ${copy.name}: ${withoutStop(copy.message)}`).join('; ');
   const message = conditionMessage({ says, ...offerIfHeld(backups, names.cluster) }, names.namespace);
-  return [{ type, status, reason: shown[0]?.reason as Reason, message }];
+  return [{ type, status, reason: shown[0]?.reason as Reason<'BackupCopied'>, message }];
 }
 
 function offerIfHeld(backups: BackupStatus, cluster: string): Omit<Advice, 'says'> {

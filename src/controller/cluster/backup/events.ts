@@ -84,7 +84,7 @@ export function predecessorEvents(before: BackupStatus, { predecessor }: BackupS
 /** The events for ambiguous ages, once for each change of the spec. */
 export function ageEvents({ cluster, spec }: ReadContext): EventDetails[] {
   if (cluster.status?.observedGeneration === cluster.metadata.generation) return [];
-  return retentionWarnings(spec.backup).map((note) => ({
+  return retentionWarnings(spec.backup).map((note): EventDetails => ({
     type: 'Warning',
     reason: 'AgeAmbiguous',
     action,

@@ -1,7 +1,6 @@
 import { crc32 } from 'node:zlib';
-import type { Condition } from '../../../api/condition.ts';
+import { findCondition, type Condition, type Finding } from '../../../api/condition.ts';
 import type { Outcome } from '../../../health/job-outcome.ts';
-import type { Finding } from '../../../kube/conditions.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { KubeManifest } from '../../../kube/object.ts';
 import { uncountedOutcomes, type BackupStatus } from '../../../health/history.ts';
@@ -59,7 +58,7 @@ function dueJob(
   ctx: ReadContext,
   observed: ObservedBackups,
   status: BackupStatus,
-  { check, login }: { readonly check: KubeManifest<Job>; readonly login: Finding | undefined },
+  { check, login }: { readonly check: KubeManifest<Job>; readonly login: Finding<'BackupLogin'> | undefined },
 ): KubeManifest<Job> | undefined {
   const isTried = isTriedByJob(ctx) || login?.status === 'False';
   if (isListed(status) && (!isTried || login?.status === 'True')) return dueListing(ctx, observed, status);
@@ -214,9 +213,9 @@ function loginAfterRefusal(
 
 function storedLogin({
   cluster: { status = {} },
-}: ReadContext): (TriedLogin & { readonly finding: Condition }) | undefined {
-  const finding = status.conditions?.find(({ type }) => type === BACKUP_LOGIN);
-  return finding && { finding: finding as Finding & Condition, problem: status.backup?.loginProblem };
+}: ReadContext): (TriedLogin & { readonly finding: Condition<'BackupLogin'> }) | undefined {
+  const finding = findCondition(status.conditions, BACKUP_LOGIN);
+  return finding && { finding, problem: status.backup?.loginProblem };
 }
 
 /** The checks with the current settings that have ended, and those attempts to log in that the status does not include yet. */

@@ -1,8 +1,9 @@
 import { conditionMessage, oneLine } from '../../../advice/advice.ts';
 import { actionsToFixLogin, FIX_BY_TOKEN, isFixedByToken } from '../../../advice/backup-login.ts';
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
+import type { Finding } from '../../../api/condition.ts';
+import type { Reason } from '../../../api/reasons.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
-import type { Finding } from '../../../kube/conditions.ts';
 import { authPathOf, checkedRole } from '../../../model/backup-login.ts';
 import { shownSpecOf } from '../../../model/shown-spec.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -32,7 +33,7 @@ export function tokenFields({ report }: Outcome): BackupStatus {
 
 /** The result of a Job that has tried the login of backups. */
 export interface TriedLogin {
-  readonly finding: Finding;
+  readonly finding: Finding<'BackupLogin'>;
   /** The description in the finding's message, if commands follow it there. */
   readonly problem?: string | undefined;
 }
@@ -60,7 +61,7 @@ function failedLogin(
     checkedAt: checkedRole(spec) && authPathOf(backup),
     audience: operator.settings.audience,
   };
-  const fixable = (reason: Finding['reason'], problem: string, fix: string): TriedLogin => {
+  const fixable = (reason: Reason<'BackupLogin'>, problem: string, fix: string): TriedLogin => {
     const says = `${problem}. ${isFixedByToken(reason, input) ? FIX_BY_TOKEN : fix}`;
     const actions = actionsToFixLogin(reason, input);
     const message = conditionMessage({ says, actions }, names.namespace);

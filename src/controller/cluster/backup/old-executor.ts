@@ -1,5 +1,5 @@
+import type { Finding } from '../../../api/condition.ts';
 import { hasRules, type RetentionSpec } from '../../../api/retention.ts';
-import type { Finding } from '../../../kube/conditions.ts';
 import type { BackupStatus } from '../../../health/history.ts';
 import type { Outcome } from '../../../health/job-outcome.ts';
 import { hasLimit, limitsOf } from '../../../history/retention-limits.ts';

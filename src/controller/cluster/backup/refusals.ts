@@ -1,5 +1,5 @@
+import type { Finding } from '../../../api/condition.ts';
 import { sentence, type Failure } from '../../../base/failure.ts';
-import type { Finding } from '../../../kube/conditions.ts';
 import { isRefusal } from '../../../kube/failure.ts';
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { retentionBlocks, retentionProblem } from '../../../api/retention.ts';
@@ -14,11 +14,14 @@ export interface Refusal {
 /** A finding for the first object of backups, and the first of rehearsals, that Kubernetes has rejected, if there is one. */
 export function refusedFindings(refused: readonly Refusal[]): Finding[] {
   const first = refused.filter(({ type }, index) => refused.findIndex((one) => one.type === type) === index);
-  return first.map(({ type, failure }) => {
+  return first.map(({ type, failure }): Finding => {
     const fields = isRefusal(failure, 'Invalid') ? failure.fields : [];
     const isSchedule = fields.some((field) => field === 'spec.schedule' || field === 'spec.timeZone');
-    const reason = isSchedule ? 'ScheduleNotValid' : 'Refused';
-    return { type, status: 'False', reason, message: sentence(failure) };
+    const found = { status: 'False', message: sentence(failure) } as const;
+    // Copies have no schedule of their own.
+    return isSchedule && type !== 'BackupCopied'
+      ? { type, ...found, reason: 'ScheduleNotValid' }
+      : { type, ...found, reason: 'Refused' };
   });
 }
 

@@ -1,7 +1,7 @@
 import { LOGIN_REASONS } from '../../../advice/backup-login.ts';
 import { intactFinding, predecessorFinding, retentionFinding } from '../../../advice/decisions.ts';
 import { backupSummary } from '../../../api/backup-state.ts';
-import type { Finding } from '../../../kube/conditions.ts';
+import type { Finding } from '../../../api/condition.ts';
 import { isFailing } from '../../../health/copies.ts';
 import { ACCEPTED, type BackupStatus } from '../../../health/history.ts';
 import { setUpOfSpec } from '../../../model/audit-fit.ts';
@@ -68,7 +68,7 @@ export function unwantedReport({ cluster }: Pick<ReadContext, 'cluster'>): Backu
 interface Surroundings {
   readonly sealKeys: SealKeys;
   /** The result of the operator's last check of the role in OpenBao. */
-  readonly checkedLogin: Finding | undefined;
+  readonly checkedLogin: Finding<'BackupLogin'> | undefined;
   /** The same, if this reconcile has made the check. */
   readonly justChecked?: CheckedLogin | undefined;
   readonly refused: readonly Refusal[];
@@ -152,7 +152,7 @@ function checkedLoginOf(
   ctx: ReadContext,
   { spec }: ObservedBackups,
   { checkedLogin, justChecked }: Surroundings,
-): Finding | undefined {
+): Finding<'BackupLogin'> | undefined {
   const isMoving = justChecked?.finding.status === 'True' && justChecked.mount !== authPathOf(spec);
   return isTriedByJob(ctx) || isMoving ? undefined : checkedLogin;
 }
@@ -160,7 +160,7 @@ function checkedLoginOf(
 /** Where backups log in, and what the plugin needs to word the fix of a failing login itself. */
 function loginFields(
   { operator, cluster, spec }: ReadContext,
-  ready: Finding,
+  ready: Finding<'BackupReady'>,
   tried: TriedLogin | undefined,
   checked: CheckedLogin | undefined,
 ): BackupStatus {
@@ -173,7 +173,7 @@ function loginFields(
 
 function needsPolling(
   { backups, inventories, rehearsals }: ObservedBackups,
-  ready: Finding,
+  ready: Finding<'BackupReady'>,
   { copies = [] }: BackupStatus,
   refused: readonly Refusal[],
 ): boolean {

@@ -48,7 +48,7 @@ function expectServing(kube: RebuiltCluster, written: readonly string[]): void {
 }
 
 function expectHeld(kube: RebuiltCluster): void {
-  const reasons = ['Stalled', 'Ready'].map((type) => kube.condition(type)?.reason);
+  const reasons = (['Stalled', 'Ready'] as const).map((type) => kube.condition(type)?.reason);
   expect([...reasons, kube.hasServed]).toEqual(['BackupAhead', 'BackupAhead', false]);
   expect(kube.get(CronJob, 'bao-backup')?.spec.jobTemplate.spec?.suspend).toBe(true);
   expect(JSON.stringify([kube.cluster.status, kube.advice])).not.toContain('restore no backup');
@@ -206,7 +206,7 @@ describe('INIT-10: while the bucket is down', () => {
     bucket.isDown = false;
     for (const name of ['a', 'b', 'c']) kube.write(name);
     await kube.run(14);
-    expect(['Stalled', 'Ready'].map((type) => kube.condition(type)?.reason)).toEqual([
+    expect((['Stalled', 'Ready'] as const).map((type) => kube.condition(type)?.reason)).toEqual([
       'BackupAhead',
       'Serving',
     ]);

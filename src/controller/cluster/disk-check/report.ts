@@ -1,7 +1,7 @@
 import { describeBackupAhead, describeNotCompared } from '../../../advice/on-disks.ts';
 import { keepsClientsOut, type DiskCheck } from '../../../api/cluster/disk-check.ts';
+import { findCondition, type Finding } from '../../../api/condition.ts';
 import { Failure } from '../../../base/failure.ts';
-import type { Finding } from '../../../kube/conditions.ts';
 import type { Member } from '../../../model/members.ts';
 import { volumeOf } from '../../../model/names.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -39,9 +39,7 @@ export function diskCheckFindings(
 ): Finding[] {
   const { diskCheck: check } = ctx;
   if (check === undefined) return [];
-  const [stalled, ready] = ['Stalled', 'Ready'].map((wanted) =>
-    found.findLast(({ type }) => type === wanted),
-  );
+  const [stalled, ready] = [findCondition(found, 'Stalled'), findCondition(found, 'Ready')];
   if (check.result === 'BackupAhead') return backupAheadFindings(ctx, check, stalled);
   const lost = stalled?.reason === 'QuorumLost' ? quorumFinding(members, caution(ctx)) : undefined;
   if (lost !== undefined) return stalledBy(lost);
@@ -61,7 +59,7 @@ function backupAheadFindings(
   return stalled?.status === 'True' ? [] : findings.filter(({ type }) => type !== 'Ready');
 }
 
-function stalledBy({ reason, message }: Pick<Finding, 'reason' | 'message'>): Finding[] {
+function stalledBy({ reason, message }: Pick<Finding<'Stalled'>, 'reason' | 'message'>): Finding[] {
   return [
     { type: 'Stalled', status: 'True', reason, message },
     { type: 'Ready', status: 'False', reason, message },

@@ -1,5 +1,5 @@
-import type { Condition } from '../../../api/condition.ts';
-import { isTrue, type Finding } from '../../../kube/conditions.ts';
+import { findCondition, type Condition, type Finding } from '../../../api/condition.ts';
+import { isTrue } from '../../../kube/conditions.ts';
 import { failedRuns } from '../../../health/history.ts';
 import type { ServerState } from '../../../openbao/state.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -26,14 +26,16 @@ export function externalFindings(
 
 /** Whether backup pods have reached the servers since the operator stopped reaching them. Earlier successes do not count. */
 function haveReached(ctx: ReadContext, { status = {}, findings }: BackupReport): boolean {
-  const ready = conditionOf(ctx, 'Ready');
+  const { conditions } = ctx.cluster.status ?? {};
+  const ready = findCondition(conditions, 'Ready');
   if (!isTrue(findings, BACKUP_LOGIN) || failedRuns(status).count > 0) return false;
   if (ready?.status !== 'False') return ready?.status === 'Unknown';
-  const login = conditionOf(ctx, BACKUP_LOGIN);
-  const tried = login?.status === 'True' ? login.lastTransitionTime : ctx.operator.now().toISOString();
+  const tried = loginSince(conditions) ?? ctx.operator.now().toISOString();
   return [tried, status.lastSuccess?.time].some((time = '') => time >= ready.lastTransitionTime);
 }
 
-function conditionOf({ cluster }: ReadContext, wanted: string): Condition | undefined {
-  return cluster.status?.conditions?.find(({ type }) => type === wanted);
+/** Since when the stored conditions say that backups can log in. */
+function loginSince(conditions: readonly Condition[] | undefined): string | undefined {
+  const login = findCondition(conditions, BACKUP_LOGIN);
+  return login?.status === 'True' ? login.lastTransitionTime : undefined;
 }

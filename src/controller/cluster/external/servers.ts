@@ -1,7 +1,8 @@
 import type { ClusterStatus } from '../../../api/cluster/status.ts';
+import type { Finding } from '../../../api/condition.ts';
+import type { Reason } from '../../../api/reasons.ts';
 import type { Failure } from '../../../base/failure.ts';
 import { isAboutCertificate } from '../../../base/network.ts';
-import type { Finding } from '../../../kube/conditions.ts';
 import { readStates } from '../../../openbao/leader.ts';
 import { NOT_RAFT, type ServerState } from '../../../openbao/state.ts';
 import { tlsProblemOf } from '../../../openbao/tls.ts';
@@ -86,7 +87,7 @@ function describe({ address, description }: ServerState): string {
 }
 
 interface Diagnosis {
-  readonly reason: Finding['reason'];
+  readonly reason: Reason<'Ready'>;
   readonly fix: string;
 }
 

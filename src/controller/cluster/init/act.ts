@@ -118,13 +118,13 @@ async function firstMemberObjects(ctx: ClusterContext, { verdict }: ObservedInit
   const { operator, names, sets, spec } = ctx;
   const backup = verdict.reason === 'Restoring' ? verdict.backup : undefined;
   const secrets = await withKeysOfBackup(ctx, await ensureSecrets(ctx), backup ?? {});
-  const now = { replicas: 1, image: wantedImage(spec, operator.settings), turn: sets.turn };
+  const current = { replicas: 1, image: wantedImage(spec, operator.settings), turn: sets.turn };
   return [
     ...commonObjects(ctx, [names.members]).filter(
       ({ kind, object }) => kind !== Service || object.metadata.name === names.internal,
     ),
     desired(Secret, await placeholderSecret(ctx)),
-    ...memberObjects(ctx, names, { secrets, now }),
+    ...memberObjects(ctx, names, { secrets, current }),
   ];
 }
 

@@ -2,7 +2,8 @@ import { conditionMessage } from '../../../advice/advice.ts';
 import { adviceOnInitChoice } from '../../../advice/choices.ts';
 import { isInitProgressing } from '../../../api/cluster/init-from.ts';
 import type { ClusterStatus } from '../../../api/cluster/status.ts';
-import { isTrue, type Finding } from '../../../kube/conditions.ts';
+import type { Finding } from '../../../api/condition.ts';
+import { isTrue } from '../../../kube/conditions.ts';
 import type { EventDetails } from '../../../kube/events.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { NOT_STALLED } from '../member-findings.ts';
@@ -13,7 +14,15 @@ import { initCondition, INITIALIZED, locationOf } from './state.ts';
 import { loadHint, neededKeys, type Verdict } from './verdict.ts';
 
 /** Reasons whose search is repeated. */
-const REPEATED: ReadonlySet<string | undefined> = new Set(['SourceUnusable', 'NoBackup', 'SourceInUse']);
+const REPEATED: ReadonlySet<Verdict['reason']> = new Set(['SourceUnusable', 'NoBackup', 'SourceInUse']);
+
+/** Reasons with which the restore of the backup has begun. */
+const WITH_RESTORE: ReadonlySet<Verdict['reason']> = new Set([
+  'Restoring',
+  'AuditDeviceMisfit',
+  'RestoreFailed',
+  'Restored',
+]);
 
 /**
  * The status of a cluster that waits for its first data.
@@ -32,7 +41,12 @@ export function reportInit(
   const cause =
     problem === undefined || isDone ? withEmptyNote(ctx, reason, what) : `${what}; first member: ${problem}`;
   const message = messageOf(ctx, { ...verdict, message: cause });
-  const own: Finding = { type: INITIALIZED, status: isDone ? 'True' : 'False', reason, message };
+  const own: Finding<'Initialized'> = {
+    type: INITIALIZED,
+    status: isDone ? 'True' : 'False',
+    reason,
+    message,
+  };
   const isBlocked = !isDone && !isInitProgressing(own);
   const ready = seen.members.filter((member) => member.ready).length;
   const found = foundIn(ctx, seen, plan);
@@ -77,13 +91,13 @@ function messageOf(
 }
 
 /** A renamed namespace looks like a first installation. */
-function withEmptyNote(ctx: ReadContext, reason: string, message: string): string {
+function withEmptyNote(ctx: ReadContext, reason: Verdict['reason'], message: string): string {
   return isEmptyStart(ctx, reason)
     ? `${message}, so the cluster starts EMPTY. Backups under another pathPrefix, namespace or cluster name were not searched`
     : message;
 }
 
-function isEmptyStart({ spec }: ReadContext, reason: string): boolean {
+function isEmptyStart({ spec }: ReadContext, reason: Verdict['reason']): boolean {
   return reason === 'StartedEmpty' && spec.initFrom !== undefined;
 }
 
@@ -98,7 +112,7 @@ function steady(ctx: ReadContext, verdict: Verdict): Verdict {
     choice: { candidates, moreCandidates },
     lacksSealKey,
   };
-  return { ...(before as Verdict), ...choice };
+  return { ...before, ...choice };
 }
 
 function standardFindings({ data }: ObservedInit, message: string, isBlocked: boolean): Finding[] {
@@ -136,11 +150,7 @@ function foundIn(
 ): ClusterStatus['initFrom'] {
   const { reason, backup, unchecked } = verdict;
   const before = ctx.cluster.status?.initFrom;
-  if (
-    backup === undefined &&
-    ['Restoring', 'AuditDeviceMisfit', 'RestoreFailed', 'Restored'].includes(reason)
-  )
-    return before && { ...before, ...NO_CHOICE };
+  if (backup === undefined && WITH_RESTORE.has(reason)) return before && { ...before, ...NO_CHOICE };
   if (first === undefined || reason === 'HadData') return undefined;
   const location = locationOf(ctx, first);
   return {
@@ -152,7 +162,7 @@ function foundIn(
 
 function eventsFor(
   ctx: ReadContext,
-  { reason, status, message: note }: Finding,
+  { reason, status, message: note }: Finding<'Initialized'>,
   isBlocked: boolean,
 ): EventDetails[] {
   if (initCondition(ctx)?.reason === reason || (status === 'False' && !isBlocked)) return [];
@@ -167,7 +177,7 @@ function eventsFor(
 }
 
 /** Whether the cluster may start with other data than expected. */
-function isDoubtful(ctx: ReadContext, reason: string): boolean {
+function isDoubtful(ctx: ReadContext, reason: Verdict['reason']): boolean {
   const isUnchecked = reason === 'Restored' && ctx.cluster.status?.initFrom?.unchecked !== undefined;
   return isUnchecked || isEmptyStart(ctx, reason);
 }

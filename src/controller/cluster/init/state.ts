@@ -1,5 +1,5 @@
 import { choiceAnnotation } from '../../../api/cluster/init-from.ts';
-import type { Condition } from '../../../api/condition.ts';
+import { findCondition, type Condition } from '../../../api/condition.ts';
 import type { RestoreSource } from '../../../api/restore-source.ts';
 import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
@@ -29,8 +29,8 @@ export function awaitsData(ctx: ReadContext): boolean {
 }
 
 /** The stored condition {@link INITIALIZED}. */
-export function initCondition({ cluster }: ReadContext): Condition | undefined {
-  return cluster.status?.conditions?.find(({ type }) => type === INITIALIZED);
+export function initCondition({ cluster }: ReadContext): Condition<'Initialized'> | undefined {
+  return findCondition(cluster.status?.conditions, INITIALIZED);
 }
 
 /** The only member until the cluster has its data. */

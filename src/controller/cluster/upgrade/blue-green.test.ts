@@ -20,7 +20,7 @@ test.each([
     operator: { pods: { list: () => [] }, now: () => new Date() },
   } as unknown as ClusterContext;
   const set = planSecondSet(ctx, { bringsNewSet: true, wanted: 'openbao:2.4.1' });
-  expect(set?.now).toMatchObject({ replicas });
+  expect(set?.current).toMatchObject({ replicas });
 });
 
 const NEXT = semver.inc(DEFAULT_OPENBAO_VERSION, 'patch') ?? '';

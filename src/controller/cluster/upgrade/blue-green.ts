@@ -34,12 +34,12 @@ export async function removeOutgoingSet(
   ctx: ClusterContext,
   outgoing: SecondSet,
 ): Promise<{ readonly set: SecondSet; readonly phase: Phase }> {
-  const { names, now } = outgoing;
+  const { names, current } = outgoing;
   // Volumes are deleted only after their members have left the Raft cluster, so no volumes means no peers.
-  const isOut = now.replicas === 0 && volumesOf(ctx.operator, names).length === 0;
+  const isOut = current.replicas === 0 && volumesOf(ctx.operator, names).length === 0;
   const step = isOut ? undefined : await removeMembers(ctx, names);
   return {
-    set: step === undefined ? { ...outgoing, now: { ...now, replicas: 0 } } : outgoing,
+    set: step === undefined ? { ...outgoing, current: { ...current, replicas: 0 } } : outgoing,
     phase: phase('removingOld', names.members, step ?? 'deleting their pods and volumes'),
   };
 }
@@ -141,8 +141,8 @@ async function prepareTakeover(
   incoming: SecondSet,
   { backup, peers }: Readiness,
 ): Promise<Phase | undefined> {
-  const { members, now } = incoming;
-  const { replicas } = now;
+  const { members, current } = incoming;
+  const { replicas } = current;
   const ready = members.filter((member) => member.ready).length;
   if (ready < replicas)
     return (

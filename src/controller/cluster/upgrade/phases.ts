@@ -1,6 +1,6 @@
 import type { ClusterStatus } from '../../../api/cluster/status.ts';
+import type { Finding } from '../../../api/condition.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { Finding } from '../../../kube/conditions.ts';
 import { isSameRelease, versionOf } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
 import { STEP_TIMEOUT } from '../../model/rollout.ts';
@@ -24,8 +24,7 @@ export type Action = 'replace' | 'stay' | 'pause' | 'snapshot' | 'join';
 
 /** One row of {@link PHASES}. */
 interface Row {
-  /** Of the condition `Upgraded`. */
-  readonly reason: Reason;
+  readonly reason: Reason<'Upgraded'>;
   /** `status.upgrade.phase`. */
   readonly phase: UpgradeStatus['phase'];
   readonly does: Action;
@@ -195,7 +194,7 @@ export function phase<N extends Name>(
 }
 
 /** Reasons whose events are warnings. */
-const WARNINGS: ReadonlySet<string> = new Set([
+const WARNINGS: ReadonlySet<Reason<'Upgraded'>> = new Set([
   'MemberStuck',
   'HandOverFailed',
   ...Object.values<Row>(PHASES)
@@ -204,7 +203,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
 ]);
 
 /** Whether the event of a phase is a warning. */
-export function isWarning(reason: string): boolean {
+export function isWarning(reason: Reason<'Upgraded'>): boolean {
   return WARNINGS.has(reason);
 }
 
@@ -256,10 +255,12 @@ function describePhase(
   facts: UpgradeFacts,
   { name, reason, message, until, ...row }: Phase,
 ): UpgradeProgress {
-  const upgraded: Finding = { type: UPGRADED, status: 'False', reason, message };
+  const upgraded: Finding<'Upgraded'> = { type: UPGRADED, status: 'False', reason, message };
   const findings: Finding[] = [
     upgraded,
-    { ...upgraded, type: until === 'spec' ? 'Stalled' : 'Reconciling', status: 'True' },
+    until === 'spec'
+      ? { ...upgraded, type: 'Stalled', status: 'True' }
+      : { ...upgraded, type: 'Reconciling', status: 'True' },
   ];
   if (name === 'givenUp') {
     const failure = { message, generation: facts.generation };
@@ -289,7 +290,10 @@ function replacing(facts: UpgradeFacts, renewed: number): Finding[] {
 }
 
 /** Reports a wait that does not end by itself, with the fix. */
-function stalledFindings(facts: UpgradeFacts, state: string): Finding[] {
+function stalledFindings(
+  facts: UpgradeFacts,
+  state: string,
+): (Finding<'Stalled'> & Pick<Finding<'Upgraded'>, 'reason'>)[] {
   const { wait, isStuck } = facts;
   if (wait?.stalls !== undefined) {
     const message = `${wait.reason}. ${wait.fix ?? ''}`;

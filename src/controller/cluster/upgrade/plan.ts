@@ -1,3 +1,4 @@
+import { findCondition } from '../../../api/condition.ts';
 import { Failure } from '../../../base/failure.ts';
 import { isOlder } from '../../../base/version.ts';
 import type { StatefulSet } from '../../../kube/kinds.ts';
@@ -173,7 +174,7 @@ function isComing(set: Stored<StatefulSet>, wanted: string): boolean {
 
 /** The operator promotes and demotes members itself, so it needs its login. */
 function lockedOut({ cluster }: ReadContext): Phase | undefined {
-  const access = cluster.status?.conditions?.find(({ type }) => type === OPERATOR_ACCESS);
+  const access = findCondition(cluster.status?.conditions, OPERATOR_ACCESS);
   if (access?.status !== 'False') return undefined;
   return { ...phase('noAccess', access.message), reason: access.reason as Phase['reason'] };
 }

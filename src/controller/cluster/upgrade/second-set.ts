@@ -8,7 +8,7 @@ import { claimOf } from '../../model/volumes.ts';
 /** A second set of members during a blue/green upgrade: the incoming one, which is to take over, or the outgoing one. */
 export interface SecondSet {
   readonly names: ClusterNames;
-  readonly now: MembersNow;
+  readonly current: MembersNow;
   readonly members: readonly Member[];
   readonly isIncoming: boolean;
 }
@@ -39,22 +39,22 @@ export function planSecondSet(
 function incomingSet(ctx: ReadContext, image: string): SecondSet {
   const { names, spec, sets } = ctx;
   const others = nextSetNames(ctx);
-  const now = { replicas: sets.other?.spec?.replicas ?? spec.replicas, image, joins: names };
-  return { names: others, now, members: membersOf(ctx, others), isIncoming: true };
+  const current = { replicas: sets.other?.spec?.replicas ?? spec.replicas, image, joins: names };
+  return { names: others, current, members: membersOf(ctx, others), isIncoming: true };
 }
 
 function outgoingSet(ctx: ReadContext): SecondSet | undefined {
   const { operator, cluster, names, sets } = ctx;
   if (sets.other === undefined) return undefined;
   const others = namesOf(cluster, sets.other.metadata.name);
-  const now = { replicas: sets.other.spec?.replicas ?? 0, image: imageIn(sets.other) ?? '' };
+  const current = { replicas: sets.other.spec?.replicas ?? 0, image: imageIn(sets.other) ?? '' };
   const isGone = memberNames(others.members).every(
     (member) =>
       operator.pods.get(`${names.namespace}/${member}`) === undefined &&
       claimOf(operator, names, member) === undefined,
   );
-  if (now.replicas === 0 && isGone) return undefined;
-  return { names: others, now, members: membersOf(ctx, others), isIncoming: false };
+  if (current.replicas === 0 && isGone) return undefined;
+  return { names: others, current, members: membersOf(ctx, others), isIncoming: false };
 }
 
 function membersOf({ operator, names, sets }: ReadContext, others: ClusterNames): Member[] {

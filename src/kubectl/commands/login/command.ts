@@ -1,5 +1,6 @@
 import { Option, type Command } from 'commander';
 import { isExternal, type OpenBaoCluster } from '../../../api/cluster/resource.ts';
+import { findCondition } from '../../../api/condition.ts';
 import { asFailure, Failure, sentence } from '../../../base/failure.ts';
 import type { HelpText } from '../../../base/help.ts';
 import { printable } from '../../../base/layout.ts';
@@ -182,7 +183,7 @@ async function connect(
   { log, signal }: Progress,
 ): Promise<Endpoint> {
   // Without a leader, kubectl is silent for a minute.
-  const ready = cluster.status?.conditions?.find(({ type }) => type === 'Ready');
+  const ready = findCondition(cluster.status?.conditions, 'Ready');
   if (ready?.status === 'False')
     log(warning(`the login needs a leader, and the cluster is not Ready: ${printable(ready.message)}`));
   const late = new AbortController();

@@ -1,6 +1,6 @@
 import { Cron } from 'croner';
 import { controllerReference } from '../../../kube/apply.ts';
-import { CronJob, Job } from '../../../kube/kinds.ts';
+import { CronJob, Job, type JobCondition } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import type { ApiServer } from '../api-server.ts';
 import { isControlledBy, isTerminating, timestamp } from '../objects.ts';
@@ -52,7 +52,12 @@ function referenceTo({ apiVersion, kind, metadata: { namespace, name, uid } }: S
   return { apiVersion, kind, namespace, name, uid };
 }
 
-function keepLast(api: ApiServer, jobs: readonly Stored<Job>[], type: string, limit: number): void {
+function keepLast(
+  api: ApiServer,
+  jobs: readonly Stored<Job>[],
+  type: JobCondition['type'],
+  limit: number,
+): void {
   const startOf = ({ status }: Stored<Job>): number => Date.parse(status?.startTime ?? '');
   const ended = jobs.filter((job) => endOf(job)?.type === type).sort((a, b) => startOf(b) - startOf(a));
   for (const { metadata } of ended.slice(limit)) api.delete(Job, metadata);

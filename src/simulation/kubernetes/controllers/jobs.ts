@@ -1,6 +1,6 @@
 import { controllerReference } from '../../../kube/apply.ts';
 import { isTrue } from '../../../kube/conditions.ts';
-import { Job, Pod } from '../../../kube/kinds.ts';
+import { Job, Pod, type JobCondition, type PodPhase } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import type { Json } from '../json.ts';
 import { hasStopped, isOwnedBy, isTerminating } from '../objects.ts';
@@ -10,7 +10,9 @@ import { tryToCreatePod } from './pods.ts';
 type Pods = readonly Stored<Pod>[];
 
 /** How a Job has ended, and when; undefined while it runs. */
-export function endOf({ status }: Stored<Job>): { readonly type: string; readonly time: number } | undefined {
+export function endOf({
+  status,
+}: Stored<Job>): { readonly type: JobCondition['type']; readonly time: number } | undefined {
   const end = status?.conditions?.find(({ type }) => type === 'Complete' || type === 'Failed');
   return end && { type: end.type, time: Date.parse(end.lastTransitionTime ?? '') };
 }
@@ -47,7 +49,7 @@ function syncUnfinished(context: ControllerContext, job: Stored<Job>): void {
 }
 
 /** The phase of the pod that counts, which is not one that a suspension has deleted; undefined if none has been started. */
-function phaseOf({ spec, status }: Stored<Job>, pods: Pods): string | undefined {
+function phaseOf({ spec, status }: Stored<Job>, pods: Pods): PodPhase | undefined {
   if (status?.active !== 1) return undefined;
   // Without a pod failure policy, a pod has failed as soon as it is deleted.
   const pod = pods.find((one) => !isTerminating(one)) ?? (spec?.podFailurePolicy && pods[0]);
@@ -58,7 +60,7 @@ function phaseOf({ spec, status }: Stored<Job>, pods: Pods): string | undefined 
 function failureOf(
   context: ControllerContext,
   { spec = { template: {} }, status = {} }: Stored<Job>,
-  phase: string | undefined,
+  phase: PodPhase | undefined,
 ): string | undefined {
   const target = status.conditions?.find(({ type }) => type === 'FailureTarget');
   if (target !== undefined) return target.reason;
@@ -74,7 +76,7 @@ function failureOf(
 function fail(context: ControllerContext, job: Stored<Job>, pods: Pods, reason: string): void {
   const running = pods.filter((pod) => !hasStopped(pod));
   for (const { metadata } of running) context.api.delete(Pod, metadata);
-  const types = running.length > 0 ? ['FailureTarget'] : ['FailureTarget', 'Failed'];
+  const types: JobCondition['type'][] = running.length > 0 ? ['FailureTarget'] : ['FailureTarget', 'Failed'];
   report(context, job, types, { reason, active: null, failed: job.status?.active });
 }
 
@@ -108,7 +110,7 @@ function start(context: ControllerContext, job: Stored<Job>, pods: Pods): void {
 function report(
   { api }: ControllerContext,
   { metadata, status }: Stored<Job>,
-  types: readonly string[],
+  types: readonly JobCondition['type'][],
   { reason, ...fields }: Json,
 ): void {
   const added = types.filter((type) => !isTrue(status?.conditions, type));

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../kube/clock.ts';
-import { Pod } from '../../../kube/kinds.ts';
+import { Pod, type PodPhase } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { contentOf, filesWith } from '../../machine/files.ts';
 import type { Json } from '../json.ts';
@@ -141,7 +141,7 @@ export class PodWorker {
     else if (!this.isRunning) this.#finish('Failed', {});
   }
 
-  #finish(phase: string, container: Json): void {
+  #finish(phase: PodPhase, container: Json): void {
     this.#cancelTimer();
     this.#cancelDeadline();
     this.#state = 'ended';

@@ -1,7 +1,8 @@
 import { wordAdvice, type WordedAdvice } from '../../../../advice/advice.ts';
 import { attentionFor, hintsFor } from '../../../../advice/attention.ts';
 import { adviceSubject } from '../../../../advice/subject.ts';
-import type { Condition } from '../../../../api/condition.ts';
+import { findCondition, type Condition } from '../../../../api/condition.ts';
+import type { ConditionType } from '../../../../api/reasons.ts';
 import { CronJob, Job, PersistentVolumeClaim, Pod, Service, StatefulSet } from '../../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../../model/clusters.ts';
 import { jobFromCronJob } from '../../../../model/job-from-cron-job.ts';
@@ -46,8 +47,8 @@ export class RebuiltCluster extends RunningCluster {
   }
 
   /** A condition of the cluster. */
-  condition(wanted: string): Condition | undefined {
-    return this.cluster.status?.conditions?.find(({ type }) => type === wanted);
+  condition(wanted: ConditionType): Condition | undefined {
+    return findCondition(this.cluster.status?.conditions, wanted);
   }
 
   /** Enables an engine, and writes more entries into it than an election does. */

@@ -1,4 +1,5 @@
 import type { RotationStatus } from '../../../../api/cluster/unseal-rotation.ts';
+import { findCondition } from '../../../../api/condition.ts';
 import { CronJob, Job, Secret } from '../../../../kube/kinds.ts';
 import { jobFromCronJob } from '../../../../model/job-from-cron-job.ts';
 import { OpenBaoClusters } from '../../../../model/clusters.ts';
@@ -78,7 +79,7 @@ export class RotatingCluster extends RunningCluster {
   /** Reconciles until the rotation is in a phase. */
   async until(phase: string, each: () => Promise<void> = () => this.run(1)): Promise<void> {
     for (let steps = 0; this.rotation?.phase !== phase; steps += 1) {
-      const stalled = this.cluster.status?.conditions?.find(({ type }) => type === 'Stalled');
+      const stalled = findCondition(this.cluster.status?.conditions, 'Stalled');
       if (steps > 60) throw new Error(`not ${phase}: ${JSON.stringify([this.rotation, stalled])}`);
       await each();
     }
