@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { alerts, BACKUP_GROUP } from '../../scripts/docs/metrics.ts';
+import { BACKUP_METRICS } from '../../src/executor/cli/backup-metrics.ts';
 import { saveMetrics } from '../../src/executor/cli/metrics-file.ts';
 import { panel, showsRed, TILE } from './panels.ts';
 import { seriesOf, testRules, type QueryTest, type RuleTest } from './promtool.ts';
@@ -73,11 +74,13 @@ test.each([
     finished,
     provenBy: '',
   };
-  await saveMetrics(
-    file,
-    { cluster: 'bao' },
-    { command: 'backup', data: { backup }, failure: undefined, now },
-  );
+  await saveMetrics(file, { cluster: 'bao' }, BACKUP_METRICS, {
+    argument: '',
+    options: {},
+    data: { backup },
+    failure: undefined,
+    now,
+  });
   const series = seriesOf(await readFile(file, 'utf8'), new Date(now.getTime() + hours * 3_600_000));
   const checks = [TILE, ATTENTION, 'Overdue backups'].map((title) => showsRed(panel(title), isRed, '0m'));
   await testRules([{ interval: '1m', input_series: series, promql_expr_test: checks }]);

@@ -200,7 +200,7 @@ beforeAll(async () => {
 
 function executor(
   argument: string,
-  options: Record<string, string>,
+  options: CommandInput['options'],
   env = {},
 ): ReturnType<typeof runRecover> {
   const backups = [{ manifest: { key: 'the-backup', started: new Date() } as BackupManifest, skipped: [] }];

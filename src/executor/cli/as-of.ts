@@ -3,7 +3,8 @@ import { parseAsOf } from '../../base/parse-time.ts';
 import { joinWords, note, words } from '../../base/words.ts';
 import type { SourceSettings } from '../config/repository.ts';
 import { isDamage } from '../repository/object-faults.ts';
-import type { Command, CommandInput, CommandOption, CommandResult } from './command.ts';
+import type { Command, CommandInput, CommandResult } from './command.ts';
+import type { CommandOption } from './options.ts';
 import { versionsHint } from './versions-hint.ts';
 
 /** It has no variable: an older executor would ignore that, and use another backup. It refuses a flag that it does not know. */

@@ -4,11 +4,12 @@ import { parseTime } from '../../base/parse-time.ts';
 import { warning } from '../../base/words.ts';
 import { isForeignKey } from '../../archive/keys.ts';
 import { LATEST, type BackupSelector } from '../repository/select.ts';
-import type { CommandInput, CommandOption } from './command.ts';
+import type { CommandInput } from './command.ts';
+import type { CommandOption } from './options.ts';
 
 /** The argument of commands that take one backup. */
 export const BACKUP_ARGUMENT = {
-  name: 'backup',
+  kind: 'backup',
   description: `ID or name of a backup, path of a snapshot file, or ${LATEST}`,
   default: LATEST,
 } as const;

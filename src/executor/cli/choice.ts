@@ -9,6 +9,7 @@ import { LATEST } from '../repository/select.ts';
 import { BEFORE } from './backup-selector.ts';
 import { camelCase, flagWords, nameIn } from './command-words.ts';
 import type { Command, CommandInput } from './command.ts';
+import type { Options } from './options.ts';
 
 type Typed = Pick<CommandInput, 'argument' | 'flags' | 'options' | 'settings' | 'now'>;
 
@@ -48,12 +49,13 @@ export function repeatWith(key: string, command: Command, typed: Typed): string 
   const { jobName, cluster = '', namespace = 'default' } = settings;
   if (jobName !== undefined) {
     const given = [cluster, `--namespace=${namespace}`, `--backup=${key}`].map(shellWord);
-    return command.name === 'restore' ? ['kubectl openbao restore', ...given].join(' ') : undefined;
+    return command.pluginCommand && [command.pluginCommand, ...given].join(' ');
   }
   const name = nameIn(settings, key);
-  const operands = command.argument?.name.startsWith('backup')
-    ? argument.split('\n').map((each) => (each === LATEST ? name : each))
-    : [argument, `--backup=${name}`].filter(Boolean);
+  const operands =
+    command.argument !== undefined && command.argument.kind !== 'path'
+      ? argument.split('\n').map((each) => (each === LATEST ? name : each))
+      : [argument, `--backup=${name}`].filter(Boolean);
   return [
     `backup-executor ${command.name}`,
     ...[...operands, ...ownOptions(command, typed)].map(shellWord),
@@ -67,7 +69,7 @@ function ownOptions({ options: known = [] }: Command, { options }: Typed): strin
     .map(({ flags }) => flags.split(' ')[0] ?? '')
     .filter((name) => name !== '--backup' && !BEFORE.flags.startsWith(`${name} `))
     .flatMap((name) => {
-      const value = options[camelCase(name.slice(2))];
+      const value = options[camelCase(name.slice(2)) as keyof Options];
       if (value === undefined || value === false) return [];
       return value === true ? name : `${name}=${value}`;
     });

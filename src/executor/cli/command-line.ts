@@ -5,7 +5,7 @@ import { addTopics, explain, HELP_LAYOUT, IN_TOPIC } from '../../base/help.ts';
 import { isMeantAsRule, nearestTo } from '../config/misspelt-settings.ts';
 import type { GivenFlags } from '../config/settings.ts';
 import { camelCase } from './command-words.ts';
-import { OUTPUT_SETTINGS, type Command, type CommandOption } from './command.ts';
+import { OUTPUT_SETTINGS, type Command } from './command.ts';
 import {
   describedOption,
   EXIT_CODES,
@@ -13,12 +13,16 @@ import {
   SETTINGS_TOPICS,
   type SettingsTopic,
 } from './help-topics.ts';
+import type { CommandOption } from './options.ts';
 import type { RunInput } from './run.ts';
 
 /** What a command line gives to a run. */
 export type ParsedLine = Pick<RunInput, 'argument' | 'flags' | 'options' | 'misspeltRule'>;
 
 const GENERAL = 'General:';
+
+/** The kinds of arguments as commander writes them. */
+const ARGUMENT_NAMES = { backup: '[backup]', backups: '[backups...]', path: '[path]' } as const;
 
 /** Only a flag: in a variable or a shared file, it would also mark manual runs. */
 const SCHEDULED: CommandOption = {
@@ -64,8 +68,9 @@ export function addCommand(
   );
   const sub = program.command(name, { hidden: isHidden }).description(summary);
   explain(sub, { details, examples, topics: [...topics, EXIT_CODES] });
-  if (argument !== undefined) sub.argument(`[${argument.name}]`, argument.description, argument.default);
-  const takesBackup = argument?.name === 'backup';
+  if (argument !== undefined)
+    sub.argument(ARGUMENT_NAMES[argument.kind], argument.description, argument.default);
+  const takesBackup = argument?.kind === 'backup';
   if (takesBackup) sub.option('--backup <backup>', 'the same as the argument, as kubectl openbao takes it');
   for (const own of ownOptions(command))
     sub.addOption(new Option(own.flags, own.description).hideHelp(own.isHidden === true));
@@ -73,11 +78,11 @@ export function addCommand(
   sub.addHelpOption(new Option('-h, --help', 'show this help').helpGroup(GENERAL));
   let misspeltRule: Failure | undefined;
   program.hook('preSubcommand', (_program, chosen) => {
-    if (chosen === sub && name === 'backup') misspeltRule = admitMisspeltRules(sub, program.args);
+    if (chosen === sub && command.onInvalidRules === 'runAnyway')
+      misspeltRule = admitMisspeltRules(sub, program.args);
   });
   sub.action(() => {
-    const given: RunInput['options'] = sub.opts();
-    // Only `compare` takes several.
+    const given = sub.opts();
     const named = takesBackup ? backupOf(sub) : [sub.processedArgs[0] ?? []].flat().join('\n');
     return run({ argument: named, flags: flagsOf(names, given), options: given, misspeltRule });
   });
@@ -109,8 +114,8 @@ function admitMisspeltRules(command: Program, words: readonly string[]): Failure
   });
 }
 
-function ownOptions({ options = [], notifies, settings }: Command): readonly CommandOption[] {
-  return notifies === undefined || settings.includes('kind') ? options : [...options, SCHEDULED];
+function ownOptions({ options = [], notifies }: Command): readonly CommandOption[] {
+  return notifies === undefined || notifies.isScheduled !== undefined ? options : [...options, SCHEDULED];
 }
 
 function headingOf(name: SettingName, topics: readonly SettingsTopic[]): string {
@@ -129,6 +134,6 @@ function optionFor(name: SettingName): Option {
 }
 
 /** The flags by the names of their settings; commander names them by their spelling. */
-function flagsOf(names: readonly SettingName[], given: RunInput['options']): GivenFlags {
+function flagsOf(names: readonly SettingName[], given: Readonly<Record<string, unknown>>): GivenFlags {
   return Object.fromEntries(names.map((name) => [name, given[camelCase(SETTINGS[name].flag)]])) as GivenFlags;
 }

@@ -1,20 +1,14 @@
 import type { NotifyingCommand } from '../../api/notify.ts';
 import type { ReportedResult } from '../../api/report.ts';
-import type { SettingName } from '../../api/settings.ts';
+import type { SettingName, Settings } from '../../api/settings.ts';
 import { TARGET_SETTINGS } from '../../api/target-settings.ts';
 import type { Failure } from '../../base/failure.ts';
 import type { Example } from '../../base/help.ts';
 import type { Unworded, Words } from '../../base/words.ts';
 import type { GivenFlags, RunSettings } from '../config/settings.ts';
-
-/** A switch or value that belongs to one command alone. */
-export interface CommandOption {
-  /** As commander writes it: `--dry-run` or `--wait <duration>`. */
-  readonly flags: string;
-  readonly description: string;
-  /** Whether it serves only the operator or the plugin, so that no help shows it. */
-  readonly isHidden?: true;
-}
+import type { EndedRun } from './ended-run.ts';
+import type { CommandMetrics } from './metric-values.ts';
+import type { CommandOption, Options } from './options.ts';
 
 /** What a command works with. */
 export interface CommandInput {
@@ -27,8 +21,7 @@ export interface CommandInput {
   readonly flags?: GivenFlags;
   /** The argument after the command's name. */
   readonly argument: string;
-  /** Its own options by their names in camelCase. */
-  readonly options: Readonly<Record<string, string | boolean | undefined>>;
+  readonly options: Options;
   readonly env: NodeJS.ProcessEnv;
   /** Whether the result goes to a terminal, where listings name backups by their IDs, and fit its width. */
   readonly isTerminal?: boolean;
@@ -55,7 +48,28 @@ export interface CommandResult {
   readonly failure?: Failure;
 }
 
-/** One command of a program. */
+/** The argument of a command. */
+export interface CommandArgument {
+  /** What it names: one backup, several of them, or a path within a backup. */
+  readonly kind: 'backup' | 'backups' | 'path';
+  readonly description: string;
+  readonly default?: string;
+}
+
+/** How the runs of a command are reported to URLs. */
+export interface CommandNotifications {
+  /** Selects the variables that have the URLs. */
+  readonly variables: NotifyingCommand;
+  /** Whether a timer has started the run. A command that leaves this out gets the flag `--scheduled`, which decides. */
+  readonly isScheduled?: (settings: Settings) => boolean;
+  /** Whether the run has passed over the latest backup, so that it must not report a success. */
+  readonly choseOlder?: (run: EndedRun) => boolean;
+}
+
+/**
+ * One command of a program. The code that runs commands knows none by its name, and goes by what is declared here. These facts
+ * are not part of the result, since a run that fails before it has one is reported too.
+ */
 export interface Command {
   readonly name: string;
   readonly summary: string;
@@ -64,13 +78,24 @@ export interface Command {
   /** What `--help` prints below the summary. */
   readonly details?: string;
   readonly examples?: readonly Example[];
-  readonly argument?: { readonly name: string; readonly description: string; readonly default?: string };
+  readonly argument?: CommandArgument;
   readonly settings: readonly SettingName[];
   readonly options?: readonly CommandOption[];
-  /** Reports each run to the URLs in the variables of this name. Without the setting `kind`, it gets the flag `--scheduled`. */
-  readonly notifies?: NotifyingCommand;
+  /**
+   * What a mistake in a retention rule does. Every command that takes those rules has to declare it; the others ignore the mistake.
+   * - `refuse`: the command does not run.
+   * - `runAnyway`: it runs, also with a misspelt flag, and gets the error as {@link CommandInput.invalidRules}.
+   */
+  readonly onInvalidRules?: 'refuse' | 'runAnyway';
+  readonly notifies?: CommandNotifications;
+  /** What it writes into the file of the setting `metricsFile`. */
+  readonly metrics?: CommandMetrics;
+  /** The configuration file of a second store, if the command writes to one. Messages name it. */
+  readonly destinationFile?: (options: Options) => string | undefined;
+  /** The command of the plugin that takes a backup by `--backup`. A Job offers it in place of its own command line. */
+  readonly pluginCommand?: string;
   /** Whether a command with `--yes` asks at all with these options and this argument; the default is true. */
-  readonly asks?: (options: CommandInput['options'], argument: string) => boolean;
+  readonly asks?: (options: Options, argument: string) => boolean;
   readonly run: (input: CommandInput) => Promise<CommandResult>;
 }
 

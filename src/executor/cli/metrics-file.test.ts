@@ -3,13 +3,29 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { ReportedResult } from '../../api/report.ts';
+import type { Settings } from '../../api/settings.ts';
 import { Failure, type FailureCode } from '../../base/failure.ts';
+import { COMMANDS } from './commands.ts';
 import type { EndedRun } from './ended-run.ts';
 import { saveMetrics } from './metrics-file.ts';
 
 let folder = '';
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'metrics-'))));
 afterEach(() => rmSync(folder, { recursive: true }));
+
+/** Writes the metrics that a command declares. */
+async function save(command: string, settings: Settings, run: Partial<EndedRun>): Promise<void> {
+  const { metrics, argument } = (await COMMANDS.get(command)?.()) ?? {};
+  if (metrics === undefined) throw new Error(`${command} has no metrics`);
+  const usual = {
+    argument: argument?.default ?? '',
+    options: {},
+    data: {},
+    failure: undefined,
+    now: new Date(LATER),
+  };
+  await saveMetrics(join(folder, 'openbao.prom'), settings, metrics, { ...usual, ...run });
+}
 
 /** Ends a run, and returns the lines of the file, without the labels that all lines have. */
 async function after(
@@ -21,7 +37,7 @@ async function after(
   const path = join(folder, 'openbao.prom');
   const failure = typeof end === 'string' ? new Failure(end, 'it failed') : undefined;
   const data = typeof end === 'string' ? undefined : end;
-  await saveMetrics(path, { cluster: 'bao' }, { command, data, failure, now: new Date(at), ...more });
+  await save(command, { cluster: 'bao' }, { data, failure, now: new Date(at), ...more });
   expect(readdirSync(folder)).toEqual(['openbao.prom']);
   return readFileSync(path, 'utf8')
     .split('\n')
@@ -168,7 +184,9 @@ test('without backups in the file, the rehearsal of an older backup does not end
   };
   await after('rehearse', LATER, 'snapshot-unproven');
   expect(await passed(older, { newest: KEY }, { argument: older })).toContain('status="False"');
-  expect(await passed(older, { newest: KEY }, { before: '2026-12-02' })).toContain('status="False"');
+  expect(await passed(older, { newest: KEY }, { options: { before: '2026-12-02' } })).toContain(
+    'status="False"',
+  );
   expect(await passed(older, { newest: older, unusable: KEY }, { argument: older })).toContain(
     'status="False"',
   );
@@ -179,12 +197,11 @@ test.each(['check', 'rehearse', 'copy'])(
   '%s of another cluster does not end the alerts in the file',
   async (command) => {
     const path = join(folder, 'openbao.prom');
-    const run = { command, data: {}, failure: undefined, now: new Date(LATER) };
     await after('backup', LATER, 'store-login');
     const before = readFileSync(path, 'utf8');
-    await expect(saveMetrics(path, { cluster: 'other' }, run)).rejects.toThrow('it is about default/bao');
+    await expect(save(command, { cluster: 'other' }, {})).rejects.toThrow('it is about default/bao');
     expect(readFileSync(path, 'utf8')).toBe(before);
-    await saveMetrics(path, { cluster: 'other' }, { ...run, command: 'backup' });
+    await save('backup', { cluster: 'other' }, {});
     expect(readFileSync(path, 'utf8')).not.toContain('name="bao"');
   },
 );
@@ -198,14 +215,13 @@ test.each([
   const rest = { ...inventory, oldest: KEY.replace('1202', '1102') };
   await after('backup', LATER, { backup, inventory });
   await after('check', LATER, { inventory: { ...rest, count: 9 } });
-  const run = { command: 'backup', data: { backup, inventory: rest }, failure: undefined };
-  await saveMetrics(path, { cluster: 'bao', ...limits }, { ...run, now: new Date(LATER) });
+  await save('backup', { cluster: 'bao', ...limits }, { data: { backup, inventory: rest } });
   expect(readFileSync(path, 'utf8').includes('openbao_backup_last_loss_timestamp_seconds')).toBe(isLoss);
 });
 
 test('a dry run does not end the alert of a copy', async () => {
-  await after('copy', LATER, 'store-forbidden', { to: 'offsite.yaml' });
-  expect(await after('copy', LATER, {}, { to: 'offsite.yaml', dryRun: true })).toEqual([
+  await after('copy', LATER, 'store-forbidden', { options: { to: 'offsite.yaml' } });
+  expect(await after('copy', LATER, {}, { options: { to: 'offsite.yaml', dryRun: true } })).toEqual([
     'openbao_backup_copy_healthy{copy="offsite"} 0',
   ]);
 });

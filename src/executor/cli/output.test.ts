@@ -44,7 +44,7 @@ test('--quiet leaves only warnings, and JSON', async () => {
 });
 
 test('--quiet hides nothing from a person who is asked to confirm', async () => {
-  const asking = { options: [{ flags: '--yes', description: '' }] };
+  const asking: Partial<Command> = { options: [{ flags: '--yes', description: '' }] };
   expect((await run(asking, { quiet: true })).stderr).toContain('working');
   expect((await run(asking, { quiet: true }, {}, { yes: true })).stderr).not.toContain('working');
 });

@@ -2,7 +2,9 @@ import { EventEmitter } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { Writable } from 'node:stream';
 import { expect, test } from '@jest/globals';
+import { RETENTION_SETTING_NAMES } from '../../api/retention-settings.ts';
 import type { Command } from './command.ts';
+import { COMMANDS } from './commands.ts';
 import { runCommand } from './run.ts';
 
 /** A pipe whose reader has gone, or a disk without room. */
@@ -54,7 +56,8 @@ test.each([
   { BACKUP_RETENTION_MAX_COUNT: 'x' },
   { BACKUP_RETENTION_MAX_AGE: '6m' },
 ])('the invalid rule %j stops neither a backup nor a restore', async (rule) => {
-  const outcome = async (name: string, settings: Command['settings']): Promise<unknown> => {
+  const outcome = async (name: string): Promise<unknown> => {
+    const declared = (await COMMANDS.get(name)?.()) as Command;
     const streams = { stdout: broken('EPIPE'), stderr: broken('EPIPE') };
     const process = Object.assign(new EventEmitter(), { ...streams, env: rule });
     const input = { argument: '', flags: {}, options: {}, version: '1', process: process as never };
@@ -63,12 +66,19 @@ test.each([
       seen = given.invalidRules?.code;
       return command.run(given);
     };
-    const exitCode = await runCommand({ ...command, name, settings, run: work }, input);
+    const exitCode = await runCommand({ ...declared, run: work }, input);
     await setImmediate();
     return [exitCode, seen];
   };
-  expect(await outcome('backup', ['pinned'])).toEqual([0, 'config']);
-  expect(await outcome('restore', [])).toEqual([0, 'config']);
-  expect(await outcome('prune', ['pinned'])).toEqual([2, undefined]);
-  expect(await outcome('check', [])).toEqual([2, undefined]);
+  expect(await outcome('backup')).toEqual([0, 'config']);
+  expect(await outcome('restore')).toEqual([0, 'config']);
+  expect(await outcome('prune')).toEqual([2, undefined]);
+  expect(await outcome('check')).toEqual([2, undefined]);
+});
+
+test.each([...COMMANDS])('%s declares what its settings require', async (_name, load) => {
+  const { settings, onInvalidRules, metrics } = await load();
+  // Otherwise it would delete backups by the rules that are left.
+  expect(onInvalidRules !== undefined).toBe(RETENTION_SETTING_NAMES.some((name) => settings.includes(name)));
+  expect(metrics !== undefined).toBe(settings.includes('metricsFile'));
 });

@@ -15,8 +15,9 @@ import { readSettings, type GivenFlags, type GivenSettings, type GivenText } fro
 import { verdictIn } from '../repository/reported-verdict.ts';
 import { withChoice } from './choice.ts';
 import type { Command, CommandInput, CommandResult } from './command.ts';
-import { choseOlder, type EndedRun } from './ended-run.ts';
+import type { EndedRun } from './ended-run.ts';
 import type { NotifiedRun } from './notify/message.ts';
+import type { Options } from './options.ts';
 import { Output } from './output.ts';
 import { fitReport, reportOf } from './report.ts';
 
@@ -24,7 +25,7 @@ import { fitReport, reportOf } from './report.ts';
 export interface RunInput {
   readonly argument: string;
   readonly flags: GivenFlags;
-  readonly options: Readonly<Record<string, string | boolean | undefined>>;
+  readonly options: Options;
   /** The error of a flag that was meant as a retention rule. */
   readonly misspeltRule?: Failure | undefined;
   readonly version: string;
@@ -45,7 +46,7 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   const texts: [SettingName, GivenText][] = [];
   const given = await readSettings(input.flags, env, (text, name) => texts.push([name, text]));
   const { settings } = given;
-  const reader = readerOf(settings, texts, input);
+  const reader = readerOf(settings, texts, command.destinationFile?.(input.options));
   const output = new Output(input.process, { settings, reader, mayAsk: mayAsk(command, input) });
   for (const [, { name, text }] of texts)
     output.debug(`${name} is ${withoutToken(withoutSecrets(withoutPassword(text)))}`);
@@ -54,17 +55,9 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   const report = { ...reportOf(command.name, result, failure, reader), ...needsOf(failure) };
   output.finish(report, result, failure);
   saveReport(settings.reportFile, fitReport(report), output);
-  const run = {
-    command: command.name,
-    data: result && report,
-    failure,
-    now: new Date(),
-    to: input.options.to?.toString(),
-    argument: input.argument,
-    before: input.options.before?.toString(),
-    dryRun: input.options.dryRun === true,
-  };
-  await writeMetrics(command.settings.includes('metricsFile') ? settings : {}, run, output);
+  const { argument, options } = input;
+  const run = { argument, options, data: result && report, failure, now: new Date() };
+  await writeMetrics(command, settings, run, output);
   await reportToUrls(command, input, { run, report, settings, output });
   return failure?.exitCode ?? 0;
 }
@@ -73,11 +66,11 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
 function readerOf(
   { jobName, config }: Settings,
   texts: readonly [SettingName, GivenText][],
-  { options }: RunInput,
+  to: string | undefined,
 ): Reader {
   if (jobName !== undefined) return JOB_READER;
   const sources = Object.fromEntries(texts.map(([name, { source }]) => [name, source]));
-  return machineReader({ sources, config, to: options.to?.toString() });
+  return machineReader({ sources, config, to });
 }
 
 function needsOf(failure: Failure | undefined): { readonly unsealKeysNeeded?: number } {
@@ -98,11 +91,6 @@ function mayAsk({ options = [], asks }: Command, input: RunInput): boolean {
   return options.some(({ flags }) => flags === '--yes') && input.options.yes !== true;
 }
 
-/** A mistake in a retention rule must stop neither a backup nor a restore. `backup` reports it after its work. */
-function needsRules({ name, settings }: Command): boolean {
-  return name === 'check' || (name !== 'backup' && settings.includes('pinned'));
-}
-
 interface Attempted {
   readonly result?: CommandResult;
   readonly failure: Failure | undefined;
@@ -121,7 +109,9 @@ async function attempt(
     signal,
   }: GivenSettings & { readonly output: Output; readonly signal: AbortSignal },
 ): Promise<Attempted> {
-  if (failure !== undefined && (onlyRules !== true || needsRules(command))) return { failure };
+  // A mistake in a retention rule must stop neither a backup nor a restore.
+  if (failure !== undefined && (onlyRules !== true || command.onInvalidRules === 'refuse'))
+    return { failure };
   const { log, debug, progress } = output;
   const input = {
     settings,
@@ -170,7 +160,7 @@ async function withKeys(command: Command, input: CommandInput): Promise<Settings
 
 async function reportToUrls(
   command: Command,
-  { flags, options, process: { env } }: RunInput,
+  input: RunInput,
   {
     run,
     report,
@@ -179,23 +169,30 @@ async function reportToUrls(
   }: Pick<NotifiedRun, 'report' | 'settings'> & { readonly run: EndedRun; readonly output: Output },
 ): Promise<void> {
   const { notifies } = command;
+  const { options } = input;
+  const { env } = input.process;
   if (notifies === undefined || options.dryRun === true) return;
-  if (![...Object.values(NOTIFY_VARIABLES[notifies]), CRON_JOB_VARIABLE].some((name) => env[name])) return;
-  const scheduled = command.settings.includes('kind')
-    ? settings.kind === 'scheduled'
-    : options.scheduled === true;
-  const isOfOlder = report.asOf !== undefined || choseOlder(run);
+  const variables = [...Object.values(NOTIFY_VARIABLES[notifies.variables]), CRON_JOB_VARIABLE];
+  if (!variables.some((name) => env[name])) return;
+  const scheduled = notifies.isScheduled?.(settings) ?? options.scheduled === true;
+  const isOfOlder = report.asOf !== undefined || notifies.choseOlder?.(run) === true;
   const { notify } = await import('./notify/notify.ts');
-  const lines = await notify(notifies, {
+  const lines = await notify(notifies.variables, {
     report,
     settings,
-    flags: run.to === undefined ? flags : { config: run.to },
+    flags: flagsOfStore(command, input),
     env,
     scheduled,
     isOfOlder,
     took: performance.now(),
   });
   for (const line of lines) output.log(line);
+}
+
+/** The flags that name the store which a run has written to. */
+function flagsOfStore({ destinationFile }: Command, { flags, options }: RunInput): GivenFlags {
+  const config = destinationFile?.(options);
+  return config === undefined ? flags : { config };
 }
 
 /** `head` and pagers close the pipe early (EPIPE), and a terminal can hang up (EIO). Neither changes the work or its exit code. */
@@ -212,13 +209,18 @@ function saveReport(path: string | undefined, text: string, { log }: Output): vo
   }
 }
 
-async function writeMetrics(settings: Settings, run: EndedRun, { log }: Output): Promise<void> {
+async function writeMetrics(
+  { metrics }: Command,
+  settings: Settings,
+  run: EndedRun,
+  { log }: Output,
+): Promise<void> {
   const { metricsFile } = settings;
-  if (metricsFile === undefined) return;
+  if (metrics === undefined || metricsFile === undefined) return;
   try {
     // Few runs write metrics, so the library is loaded on demand.
     const { saveMetrics } = await import('./metrics-file.ts');
-    await saveMetrics(metricsFile, settings, run);
+    await saveMetrics(metricsFile, settings, metrics, run);
   } catch (error) {
     log(warning(words`the metrics could not be written to ${metricsFile}: ${asFailure(error).words}`));
   }

@@ -8,6 +8,7 @@ import { lastIntact, type Fate } from '../repository/lost-backups.ts';
 import { LATEST } from '../repository/select.ts';
 import type { Command, CommandInput } from './command.ts';
 import { flagWords } from './command-words.ts';
+import type { Options } from './options.ts';
 
 type Input = CommandInput & { readonly settings: SourceSettings };
 
@@ -60,15 +61,14 @@ async function wantedFates(command: Command, input: Input): Promise<Fate[]> {
 /** The backups that a command line names. */
 function namesIn(command: Command, { argument, options }: Input): string[] {
   if (typeof options.backup === 'string') return [options.backup];
-  // Such an argument is a path in a backup.
-  return command.argument?.name === 'path' || argument === '' ? [] : argument.split('\n');
+  return command.argument?.kind === 'path' || argument === '' ? [] : argument.split('\n');
 }
 
 /** The user's command line with another `--as-of`. */
 function commandLine(command: Command, { argument, options, flags = {} }: Input, time: string): string {
   const own = (command.options ?? []).flatMap((each) => {
     const option = new Option(each.flags);
-    const value = options[option.attributeName()];
+    const value = options[option.attributeName() as keyof Options];
     if (value === undefined || value === false) return [];
     return shellWord(value === true ? `--${option.name()}` : `--${option.name()}=${value}`);
   });

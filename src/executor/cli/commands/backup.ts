@@ -17,6 +17,7 @@ import { makeBackup, type BackupResult } from '../../operations/backup/backup.ts
 import { rootKeyFailure } from '../../operations/check/root-key.ts';
 import { summaryOf } from '../../repository/inventory.ts';
 import { predecessorAlarm } from '../../repository/predecessor.ts';
+import { BACKUP_METRICS } from '../backup-metrics.ts';
 import {
   LOCATION_SETTINGS,
   SERVER_SETTINGS,
@@ -29,7 +30,9 @@ import { explainHold } from '../explain-hold.ts';
 /** `backup`: takes, verifies and stores a snapshot, then applies retention. */
 export const backupCommand: Command = {
   name: 'backup',
-  notifies: 'backup',
+  onInvalidRules: 'runAnyway',
+  notifies: { variables: 'backup', isScheduled: ({ kind }) => kind === 'scheduled' },
+  metrics: BACKUP_METRICS,
   summary: 'take a snapshot, verify it, store it, and apply retention',
   details:
     'The object becomes visible only after its whole content was verified, and its manifest is written last. ' +

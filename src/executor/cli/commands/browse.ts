@@ -16,7 +16,7 @@ export const browseCommand: Command = {
   details:
     'Opens one backup with --seal-file or unseal keys. Without a path, it lists the namespaces, secrets engines, auth methods and ' +
     'policies, and with one the names below it. Values are never shown. All paths are relative to BAO_NAMESPACE.',
-  argument: { name: 'path', description: 'a namespace, a secrets engine, an auth method or a folder' },
+  argument: { kind: 'path', description: 'a namespace, a secrets engine, an auth method or a folder' },
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...OPEN_SETTINGS],
   options: [
     { flags: '--recursive', description: 'list everything below the path' },

@@ -40,7 +40,7 @@ export const changesCommand: Command = {
   details:
     'Reads the path in each backup, with --seal-file or unseal keys. For each change, it names the fields that were changed (~), ' +
     'added (+) or removed (-), and prints the command that recovers the new values. Values are never shown. The path is relative to BAO_NAMESPACE.',
-  argument: { name: 'path', description: 'path of the secret as bao kv get takes it, or of another item' },
+  argument: { kind: 'path', description: 'path of the secret as bao kv get takes it, or of another item' },
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...OPEN_SETTINGS],
   options: [
     { flags: '--since <time>', description: PERIOD_HELP.since },

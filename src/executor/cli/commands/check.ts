@@ -18,12 +18,15 @@ import { checkStore, type StoreCheck } from '../../operations/check/store.ts';
 import { findingOf, type Finding } from '../../operations/check/finding.ts';
 import { smallestPolicies } from '../../operations/check/iam-policy.ts';
 import { describeChanges } from '../../repository/lost-backups.ts';
+import { CHECK_METRICS } from '../backup-metrics.ts';
 import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { checkUrls } from '../notify/check-urls.ts';
 
 /** `check`: tests what backups need from OpenBao and from the store. */
 export const checkCommand: Command = {
   name: 'check',
+  onInvalidRules: 'refuse',
+  metrics: CHECK_METRICS,
   summary: 'test the login, the snapshot permission and each permission on the store',
   details:
     'Writes a small object and removes it again. With a KMS as the seal, it reads a snapshot and discards it. What the login may not ask is "not checked", and fails nothing. Reports what retention would delete, and what protects the bucket. ' +

@@ -30,7 +30,7 @@ export const compareCommand: Command = {
     'policies and secrets that were added (+), removed (-) or changed (~) from the older to the newer one. Values are never shown. ' +
     `With ${LIVE} in place of one backup, it shows what a restore of the other would change. That needs a login that may read a snapshot.`,
   argument: {
-    name: 'backups...',
+    kind: 'backups',
     description: `two IDs, names or snapshot files; one may be ${LATEST}, and one ${LIVE}`,
   },
   settings: [

@@ -12,6 +12,7 @@ import { latestBackup } from '../../../history/latest.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import { garbageCollector, limitYoungGeneration } from '../collect-garbage.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { COPY_METRICS } from '../copy-metrics.ts';
 import { explainHold } from '../explain-hold.ts';
 
 /** Skipped backups that the summary names: it has to fit a termination message. */
@@ -21,7 +22,9 @@ const NAMED = 3;
 export const copyCommand: Command = {
   name: 'copy',
   summary: 'copy backups to a second store, and verify each on its way',
-  notifies: 'copy',
+  notifies: { variables: 'copy' },
+  metrics: COPY_METRICS,
+  destinationFile: ({ to }) => to,
   details:
     'Flags, variables and --config name the source. The file of --to has the same form as --config, and is the only source of the ' +
     "destination's store, credentials and retention. What that retention would keep is copied, oldest first. Nothing is overwritten, " +

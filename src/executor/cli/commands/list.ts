@@ -28,6 +28,7 @@ import { listNotes, listRows } from '../list-rows.ts';
 /** `list`: shows the backups of a cluster. */
 export const listCommand: Command = {
   name: 'list',
+  onInvalidRules: 'refuse',
   summary: 'list the backups of a cluster',
   details:
     'Every command takes a backup by its ID or by its full name. In a pipe the table has the names too. With --quiet it prints only the names, and JSON with only the latest manifest. ' +

@@ -12,6 +12,7 @@ import { explainHold } from '../explain-hold.ts';
 /** `prune`: applies retention without making a backup. */
 export const pruneCommand: Command = {
   name: 'prune',
+  onInvalidRules: 'refuse',
   summary: 'delete the backups that exceed the retention limits',
   details:
     'Before anything is deleted, the newest backup is read and verified. It is always kept, and so is everything without a manifest. ' +

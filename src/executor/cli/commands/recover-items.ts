@@ -3,7 +3,7 @@ import type { RecoveredItems } from '../../../api/recovered-items.ts';
 import { saveItems } from '../../../recovery/items/save.ts';
 import { recoverItems } from '../../../recovery/items/recover-items.ts';
 import { ALL_ITEMS } from '../../../recovery/items/visible.ts';
-import { isInPlace, type FolderFlags } from '../../../recovery/recover-folder.ts';
+import { isInPlace } from '../../../recovery/recover-folder.ts';
 import { stepAfterRecovery } from '../after-recovery.ts';
 import type { CommandResult } from '../command.ts';
 import { liveServerOf } from '../live-server.ts';
@@ -15,7 +15,7 @@ export async function runRecoverItems(
   found: RecoveredItems,
 ): Promise<CommandResult> {
   const { log, signal } = input;
-  const flags = input.options as FolderFlags;
+  const flags = input.options;
   if (flags.file !== undefined)
     return resultOfWrites('items', saveItems(found, flags.file, { ...ALL_ITEMS, commandFor }, log));
   // The path of one item could as well have been that of a KV secret, which needs no server.

@@ -4,7 +4,6 @@ import { writePrivateFile } from '../../../base/new-file.ts';
 import { doubtAboutSecret } from '../../../recovery/doubts.ts';
 import { describeWriteBack, toFlag } from '../../../recovery/kv-commands.ts';
 import { namespaceIn } from '../../../recovery/kv-path.ts';
-import type { FolderFlags } from '../../../recovery/recover-folder.ts';
 import { writeVersion } from '../../../recovery/recover-secret.ts';
 import { chooseVersion, describeSecret, warningsAbout } from '../../../recovery/versions.ts';
 import type { CommandResult } from '../command.ts';
@@ -24,7 +23,7 @@ export async function runRecoverSecret(
   if (failure !== undefined) return { data, text: shown, failure };
   if (withLive !== undefined) {
     log(`\n${shown}`);
-    const given = { ...(options as FolderFlags), process, log, signal };
+    const given = { ...options, process, log, signal };
     const outcome = await withLive((session) => writeVersion(session, secret, version, given));
     return {
       data: { ...data, secret: { path: secret.path, ...outcome } },

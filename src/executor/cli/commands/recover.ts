@@ -30,7 +30,7 @@ export const recoverCommand: Command = {
     'without their values. For other paths, and with --to or --recursive, it shows what the server at --address has, asks, and writes there. ' +
     'With --file, it needs no server. Paths are relative to BAO_NAMESPACE.',
   argument: {
-    name: 'path',
+    kind: 'path',
     description: 'path of a secret or folder, as bao kv get takes it, or of a policy, key or role',
   },
   settings: [

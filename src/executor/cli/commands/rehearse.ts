@@ -26,13 +26,15 @@ import {
   type Command,
   type CommandInput,
 } from '../command.ts';
+import { choseOlder, REHEARSAL_METRICS } from '../rehearsal-metrics.ts';
 import { sandboxSettingsFor } from '../sandbox-settings.ts';
 import { withNextOlder } from '../with-backup.ts';
 
 /** `rehearse`: shows that a backup can be restored, and how long that takes. */
 export const rehearseCommand: Command = {
   name: 'rehearse',
-  notifies: 'rehearse',
+  notifies: { variables: 'rehearse', choseOlder },
+  metrics: REHEARSAL_METRICS,
   summary: 'restore a backup into a sandbox (an OpenBao without a network), and check its data',
   details:
     'The sandbox runs on this machine for as long as the command does. It cannot reach anything, so the leases and passwords of the ' +

@@ -45,6 +45,7 @@ const DEFAULT_WAIT = '5m';
 /** `restore`: replaces the data of an OpenBao cluster by a backup. */
 export const restoreCommand: Command = {
   name: 'restore',
+  pluginCommand: 'kubectl openbao restore',
   summary: 'replace the data of an OpenBao cluster with a backup',
   details:
     'The backup is verified before any of it is sent. On a terminal the command shows what is lost, asks, and backs up the ' +
