@@ -1,24 +1,29 @@
+/**
+ * Decides what an accepted backup covers. A person accepts a backup to declare its data right, which ends the breaks
+ * before it. These rules read only keys, because the accepted backup may have been deleted since.
+ */
 import { folderOf } from '../base/paths.ts';
 import { parseObjectKey } from '../archive/keys.ts';
 
-/** What a person has accepted, and the history that it is compared with. */
+/** The backup that a person has accepted, with the facts of the history that its key is checked against. */
 export interface AcceptedIn {
   /** The key in `--accepted-backup` or in the annotation `openbao.org/accepted-backup`. */
   readonly accepted?: string | undefined;
-  /** Key of the newest backup of the cluster. */
+  /** The key of the cluster's newest backup. */
   readonly newest: string;
-  /** The IDs that OpenBao has had under this name, or their first eight digits. */
+  /** The cluster IDs that OpenBao has had under this name, or their first eight digits. */
   readonly clusterIds: readonly string[];
 }
 
-/** A key without its path prefix, which differs in a copied bucket. Within one cluster these sort by time. */
+/** Returns a key without its path prefix, which differs in a copied bucket. The names of one cluster sort by time. */
 export function backupName(key: string): string {
   return key.split('/').slice(-3).join('/');
 }
 
 /**
- * The name of the accepted backup, which may have been deleted since. A key with another namespace, name or cluster ID, or one
- * after the newest backup, accepts nothing: a typo must not disable the comparison for good.
+ * Returns the name of the accepted backup, or undefined if the acceptance is not valid. A key is not valid if it has
+ * another namespace, cluster name or cluster ID, or if it is later than the newest backup. Otherwise a typo could
+ * disable the search for breaks for good.
  */
 export function acceptedName({ accepted = '', newest, clusterIds }: AcceptedIn): string | undefined {
   const { clusterId } = parseObjectKey(accepted) ?? {};
@@ -27,14 +32,14 @@ export function acceptedName({ accepted = '', newest, clusterIds }: AcceptedIn):
   return name.startsWith(folderOf(last)) && name <= last ? name : undefined;
 }
 
-/** Whether the loss of a backup's data is accepted: the accepted backup is a later one. */
+/** Whether a person has accepted the loss of a backup's data, by accepting a later backup. */
 export function isAccepted(key: string, acceptance: AcceptedIn): boolean {
   return backupName(key) < (acceptedName(acceptance) ?? '');
 }
 
 /**
- * Whether a person has chosen the data of a backup: the accepted backup is this one, or an earlier one of the same cluster ID. The
- * key of a lost cluster's backup thus never accepts the cluster that was rebuilt in its place.
+ * Whether a person has chosen the data of the backup `key`, by accepting that backup or an earlier one with the same
+ * cluster ID. So the key of a lost cluster's backup never accepts the cluster that was rebuilt in its place.
  */
 export function acceptsBackup(accepted: string | undefined, key: string): boolean {
   const { clusterId } = parseObjectKey(key) ?? {};

@@ -1,22 +1,26 @@
+/** Compares the addresses of servers. A clone has the cluster's ID, so an address may be all that distinguishes it. */
 import { trimSlashes } from '../base/paths.ts';
 import { withoutPassword, withPlainScheme } from '../base/urls.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 
-/** An address without a trailing slash, and without the IP address that follows a name of several servers. */
+/**
+ * Returns an address in the form in which it is compared: with a plain scheme, and without a password, a trailing
+ * slash, or the IP address that follows a name of several servers.
+ */
 const urlOf = (address: string): string =>
   trimSlashes(withPlainScheme(withoutPassword(address.split(' ')[0] ?? '')));
 
-/** The URL of the server that sent a backup, if that is known. */
+/** Returns the URL of the server that sent a backup, or undefined if the manifest does not name it. */
 export function serverOf({ source }: BackupManifest): string | undefined {
   return source && urlOf(source.address);
 }
 
-/** Whether two lists of addresses have one in common. */
+/** Whether two lists of addresses have an address in common. */
 export function shareAddress(one: readonly string[], other: readonly string[]): boolean {
   return !new Set(one.map(urlOf)).isDisjointFrom(new Set(other.map(urlOf)));
 }
 
-/** Whether a backup is known to come from a server that is not among these. A clone of a cluster has the same cluster ID. */
+/** Whether a backup is known to come from a server that has none of these addresses. */
 export function isFromElsewhere({ source }: BackupManifest, addresses: readonly string[]): boolean {
   return source !== undefined && !shareAddress([source.address], addresses);
 }

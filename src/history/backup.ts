@@ -1,23 +1,33 @@
+/** A backup as the rules in this folder see it. */
 import type { BackupManifest } from '../archive/manifest.ts';
 
-/** A backup as a store has it. Its `key` is where it was found. */
+/** The manifest of a backup, with what the store's listing adds. Its `key` is where the backup was found. */
 export type ListedBackup = BackupManifest & {
-  /** When the store received the snapshot, by the store's clock. For a copy, when the first store did. */
+  /**
+   * When the store received the snapshot, by the store's clock. For a copy, this is when the first store received it.
+   */
   readonly stored?: Date | undefined;
-  /** Whether the store lists the snapshot in an archive tier. A temporary copy of it may be readable. */
+  /** Whether the store lists the snapshot in an archive tier. A temporary copy of the snapshot may be readable. */
   readonly archived?: boolean | undefined;
-  /** The counts in a manifest of an earlier release, if `contents` was counted again from the snapshot. */
+  /**
+   * The counts that an earlier release wrote into the manifest. Set if `contents` was counted again from the snapshot.
+   */
   readonly legacyContents?: BackupManifest['contents'];
 };
 
-/** Whether a backup can be `latest`. A pre-restore backup has data that was replaced on purpose, or is of other servers. */
+/**
+ * Whether a backup can be `latest`; other comments call such a backup eligible. A pre-restore backup is not eligible,
+ * because it has data that was replaced on purpose, or comes from other servers.
+ */
 export function isOrdinary({ kind }: Pick<BackupManifest, 'kind'>): boolean {
   return kind !== 'pre-restore';
 }
 
 const UID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 
-/** Whether the operator has set the origin of a backup. That is the UID of an OpenBaoCluster, which no clone has. */
+/**
+ * Whether the operator has set the origin of a backup. That origin is the UID of an OpenBaoCluster, so no clone has it.
+ */
 export function isOfOperator({ origin = '' }: BackupManifest): boolean {
   return UID.test(origin);
 }

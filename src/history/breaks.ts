@@ -1,4 +1,7 @@
-/** All open breaks of a cluster: those that its backups show, and those that only their marks still do. */
+/**
+ * Finds all open breaks of a cluster. identity-breaks.ts and content-breaks.ts find those that the backups show. This
+ * file adds those that only a mark still shows, because the backups that showed them were deleted.
+ */
 import { posix } from 'node:path';
 import { folderOf } from '../base/paths.ts';
 import { parseObjectKey } from '../archive/keys.ts';
@@ -31,7 +34,10 @@ import { acceptanceIn } from './order.ts';
 import { continues } from './raft-log.ts';
 import { nameOf } from '../archive/backup-names.ts';
 
-/** The breaks that are open at a backup. Those of the whole cluster come first, and then the largest loss. */
+/**
+ * Returns the breaks that are open at the backup `newest`. Breaks of the whole cluster come first, and then the losses
+ * by size, largest first.
+ */
 export function findBreaks(history: History, newest: ListedBackup, view: Viewpoint): Break[] {
   const line = lineOf(history, newest, view);
   const identity = findIdentityBreaks(history, line, newest);
@@ -49,21 +55,27 @@ export function findBreaks(history: History, newest: ListedBackup, view: Viewpoi
   return [...found, ...stored.filter((each) => !found.some((other) => covers(other, each)))].sort(byScope);
 }
 
-/** Whether a break that the backups show says all that one in a mark does. One backup can be the last with several engines. */
+/**
+ * Whether a break that the backups show makes a break from a mark redundant. The engine is compared too, because one
+ * backup can be the last good one for several engines.
+ */
 function covers({ withData, engine }: Break, stored: Break): boolean {
   return (
     withData.includes(stored.lastGood) && (stored.engine === undefined || stored.engine.id === engine?.id)
   );
 }
 
-/** Drops a loss of total entries once every engine that was lost with it is back. */
+/** Drops a loss of the total number of entries once every engine that was lost together with it is back. */
 function dropEndedTotalLosses(open: readonly Break[], all: readonly Break[]): Break[] {
   const hasEngine = (breaks: readonly Break[], { firstBad }: Break): boolean =>
     breaks.some((each) => each.firstBad === firstBad && each.engine !== undefined);
   return open.filter((each) => each.kind !== 'EntriesLost' || hasEngine(open, each) || !hasEngine(all, each));
 }
 
-/** The steps whose contents can be compared: those of the present cluster ID, without the pre-restore backups of other servers. */
+/**
+ * Returns the part of a lineage whose contents can be compared: the backups with the present cluster ID, without the
+ * pre-restore backups of other servers. The restores before a dropped backup move to the next one that stays.
+ */
 function stepsOfCluster({ restores }: History, { steps }: Line, newest: ListedBackup): Step[] {
   const { id } = (
     isOrdinary(newest) ? newest : (steps.findLast(({ backup }) => isOrdinary(backup))?.backup ?? newest)
@@ -82,7 +94,10 @@ function stepsOfCluster({ restores }: History, { steps }: Line, newest: ListedBa
   return own;
 }
 
-/** A pre-restore backup has to fit the backup before it, or else the first ordinary one. */
+/**
+ * Whether a backup counts as one of the cluster's own servers. An eligible backup always does. A pre-restore backup has
+ * to continue the backup before it or, if there is none, to lead to the first eligible backup.
+ */
 function isOfServers(
   restores: History['restores'],
   backup: ListedBackup,
@@ -95,6 +110,7 @@ function isOfServers(
   return fits && !restores.some((each) => each.beside === backup.key && wasTest(each, other));
 }
 
+/** What {@link findBreaks} has worked out before it reads the marks. */
 interface Found {
   readonly history: History;
   readonly line: Line;
@@ -103,7 +119,10 @@ interface Found {
   readonly newest: ListedBackup;
 }
 
-/** The breaks in a mark that are still open. Without its content, it is of an earlier release: the backups may show what it meant. */
+/**
+ * Returns the breaks in a mark that are still open. A mark without content, as earlier releases write it, counts as a
+ * loss of unknown data, unless the backups show which loss it meant.
+ */
 function storedBreaks({ key, breaks, isOrphan }: BreakMark, found: Found): Break[] {
   const { history, losses, newest } = found;
   if (
@@ -122,18 +141,20 @@ function storedBreaks({ key, breaks, isOrphan }: BreakMark, found: Found): Break
   return isOrphan === true && good === undefined ? open.map(withoutBackup) : open;
 }
 
+/** Turns a break into one whose last good backup has vanished from the store. */
 function withoutBackup(stored: Break): Break {
   const message = `${stored.message}, which is no longer in the store`;
   return { ...stored, message, withData: [], isGone: true };
 }
 
+/** Rebuilds a break from the fields that its mark stores. */
 function breakIn(
   lastGood: string,
   good: ListedBackup | undefined,
   { kind, firstBad: named, keepsAll, engine, isOfLasting }: StoredBreak,
   newest: ListedBackup,
 ): Break {
-  // A mark that was copied has the key of the first store, whose prefix may sort anywhere.
+  // A copied mark has the key from the first store, whose prefix may sort anywhere, so only the file name is used.
   const firstBad = named && folderOf(lastGood) + posix.basename(named);
   const what = kind === 'EntriesLost' ? 'lacks data of' : 'does not continue';
   return {
@@ -149,6 +170,7 @@ function breakIn(
   };
 }
 
+/** Whether a break from a mark is still open, if the manifest of its last good backup is available. */
 function isOpen(stored: Break, { line, steps }: Found): boolean {
   const isGood = ({ backup }: Step): boolean => backup.key === stored.lastGood;
   if (stored.kind !== 'EntriesLost') return sinceTakeOver(line.steps).slice(0, -1).some(isGood);
@@ -157,12 +179,16 @@ function isOpen(stored: Break, { line, steps }: Found): boolean {
   if (good === undefined || at === steps.length - 1) return false;
   if (isFalseAlarm(stored, good, steps.find(({ backup }) => backup.key === stored.firstBad)?.backup))
     return false;
-  // After a slow loss, the backups before the first bad one still have the engine.
+  // The search starts after the first bad backup, because the backups before it still have the engine if the loss was
+  // slow.
   const before = steps.findLastIndex(({ backup }) => backup.key <= (stored.firstBad ?? ''));
   return !isBack(stored, good, steps.slice(Math.max(at, before) + 1));
 }
 
-/** A backup that is archived, damaged or gone is known by its key alone. */
+/**
+ * Whether a break from a mark is still open, if its last good backup is archived, damaged or gone. Only the key of that
+ * backup is known then.
+ */
 function isOpenWithoutManifest(stored: Break, { line, newest }: Found): boolean {
   const { lastGood, firstBad = lastGood } = stored;
   if (newest.key > firstBad && hasReturned(stored, newest)) return false;
@@ -176,8 +202,8 @@ function isOpenWithoutManifest(stored: Break, { line, newest }: Found): boolean 
 }
 
 /**
- * The last backup of an origin, if it shows that a restore goes into the cluster's own servers: it is a pre-restore backup of
- * servers with this ID, and there is no break of identity up to it.
+ * Returns the last backup of an origin if it shows that a restore goes into the cluster's own servers. It does if it is
+ * a pre-restore backup of servers with this cluster ID, and there is no identity break up to it.
  */
 export function backupShowingTakeOver(
   history: History,

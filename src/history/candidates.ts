@@ -1,4 +1,7 @@
-/** The backups that may have the live data while `latest` is in doubt, and what choosing each of them loses. */
+/**
+ * Lists the candidates for a person to choose from while `latest` is in doubt: the backups that may have the live data,
+ * each with what choosing it would lose.
+ */
 import type { Candidate } from '../api/candidates.ts';
 import { firstNames } from '../base/first-names.ts';
 import { formatTime } from '../base/units.ts';
@@ -15,12 +18,16 @@ import { seemsEmpty, type Doubt, type Verdict } from './verdict.ts';
 /** A candidate before it is compared with the others. */
 interface Option {
   readonly key: string;
-  /** Absent for a file, and for a backup that this folder does not have. */
+  /** The backup with that key. Undefined for a snapshot file, and for a backup that this folder does not have. */
   readonly backup: ListedBackup | undefined;
+  /** The reasons why the backup is a candidate, as phrases for people. */
   readonly about: readonly string[];
-  /** Whether it is the newest of other servers or of another cluster, so that neither it nor `latest` contains the other. */
+  /**
+   * Whether the backup is a rival of `latest`: the newest backup of other servers or of another cluster. Each of two
+   * rivals may have data that the other lacks.
+   */
   readonly isRival: boolean;
-  /** Whether it may have been made after `latest`, by a wrong clock. */
+  /** Whether the backup may have been made after `latest`, and dated by a wrong clock. */
   readonly isMisdated: boolean;
 }
 
@@ -30,19 +37,19 @@ type Reason = Pick<Option, 'key'> &
 
 type Judged = Verdict & { readonly latest: ListedBackup };
 
-/** Why the alternative of a doubt may be right, for the doubts that neither a break nor a restore has caused. */
+/** The phrase that says why the alternative of a doubt may be right, for doubts that no break or restore has caused. */
 const ABOUT: Readonly<Record<string, string>> = {
   OtherOrigin: 'the newest backup with another origin',
   Misdated: 'stored later than the newest backup and further in the Raft log, but dated earlier',
   Unusable: 'dated in the future, but it may have been made last',
 };
 
-/** Engines that are named for one candidate. `list` has all. */
+/** How many lost engines are named for one candidate. The command `list` shows all of them. */
 const NAMED_LOSSES = 10;
 
 /**
- * All candidates, newest first.
- * @param further doubts about the dates of backups, which the verdict does not have
+ * Returns all candidates, newest first.
+ * @param further doubts about the dates of backups, which the verdict does not contain
  */
 export function findCandidates(
   history: History,
@@ -86,7 +93,7 @@ export function findCandidates(
     .sort((a, b) => (b.time ?? '').localeCompare(a.time ?? ''));
 }
 
-/** A backup as a candidate. */
+/** Converts a backup into a candidate for a report. */
 export function candidateOf(
   { key, backup, about }: Pick<Option, 'key' | 'backup' | 'about'>,
   latest: ListedBackup,
@@ -104,7 +111,7 @@ export function candidateOf(
   };
 }
 
-/** The node IDs of the servers that made a backup; undefined for one of an earlier release. */
+/** Returns the node IDs of the servers that made a backup, or undefined for a backup of an earlier release. */
 export function nodeIdsOf({ raft: { members } }: ListedBackup): string[] | undefined {
   return members?.map((member) => member.replace(/@[^@]*$/, ''));
 }
@@ -117,6 +124,7 @@ function describeRestore(restore: Restore): string {
 
 const isLoss = ({ kind }: Break): boolean => kind === 'EntriesLost';
 
+/** Returns the backups that still have data which `latest` has lost. */
 function beforeLosses({ against }: Verdict): Reason[] {
   const holders = against.filter(isLoss).flatMap((each) => each.withData.map((key) => ({ key, each })));
   return [...Map.groupBy(holders, ({ key }) => key)].map(([key, all]) => {
@@ -126,7 +134,7 @@ function beforeLosses({ against }: Verdict): Reason[] {
   });
 }
 
-/** The newest backup of each other cluster and of each other set of servers. */
+/** Finds the rivals of `latest`: the newest backup of each other cluster, and of each other set of servers. */
 function rivalsOf({ backups }: History, { latest, against, doubts, open, predecessors }: Judged): Reason[] {
   const isAboutIdentity = against.some((each) => !isLoss(each)) || doubts.some(isOfServers);
   const chains = chainsOf([...new Set([...predecessors, ...(isAboutIdentity ? open : []), latest])]);
@@ -145,7 +153,7 @@ function isOfServers({ reason }: Doubt): boolean {
   return ['OtherCluster', 'OtherServers', 'LogWentBack', 'SharedFolder'].includes(reason);
 }
 
-/** Sorts backups into chains in which each continues the one before it. The newest comes first in each. */
+/** Splits backups into chains in which each backup continues the next older one. Each chain is sorted newest first. */
 function chainsOf(backups: readonly ListedBackup[]): ListedBackup[][] {
   const chains: ListedBackup[][] = [];
   for (const backup of backups.toSorted(byFinish).reverse()) {
@@ -159,12 +167,13 @@ function chainsOf(backups: readonly ListedBackup[]): ListedBackup[][] {
   return chains;
 }
 
-/** What two rivals differ in. */
+/** Returns what two rivals differ in: the cluster ID, the servers, or only the position in the Raft log. */
 function differenceOf(one: ListedBackup, other: ListedBackup): keyof typeof RIVALS {
   if (one.cluster.id !== other.cluster.id) return 'cluster';
   return isOtherLog(one, other) || sharesNoMember(one, other) ? 'servers' : 'log';
 }
 
+/** For each kind of difference, the phrases that describe a rival and the data that only this rival has. */
 const RIVALS = {
   cluster: {
     about: 'the newest backup of another cluster with this name',
@@ -180,6 +189,7 @@ const RIVALS = {
   },
 } as const;
 
+/** Describes all that a person gives up by choosing one candidate instead of the others. */
 function lossesOf(option: Option, all: readonly Option[], history: History, verdict: Judged): string[] {
   const { key, backup, isRival } = option;
   const { latest, against, restores } = verdict;
@@ -206,13 +216,13 @@ function lossesOf(option: Option, all: readonly Option[], history: History, verd
   return loses.length > 0 ? loses : ['nothing that another candidate has'];
 }
 
-/** Keys of one folder sort by time. */
+/** Whether a candidate lacks the data that a break has lost. It relies on the keys of one folder sorting by time. */
 function isLackedBy({ key, isRival }: Option, { firstBad, withData }: Break, latest: ListedBackup): boolean {
   if (key === latest.key) return true;
   return !isRival && !withData.includes(key) && key >= (firstBad ?? latest.key);
 }
 
-/** What the same servers have written between a candidate and the one with the newest data. */
+/** Describes what the same servers have written between a candidate and the candidate with the newest data. */
 function laterWrites({ key }: Option, all: readonly Option[], latest: ListedBackup): string[] {
   const newest = all.find(({ isMisdated }) => isMisdated)?.backup ?? latest;
   if (newest.key === key) return [];

@@ -1,6 +1,9 @@
 /**
- * Safeguards against a clone that has grown since its restore. Its snapshots look like those of servers that were all replaced, so
- * they open no break. But a chain of shared members leads to the replacements, unless all went between two backups.
+ * Safeguards against a clone whose members have changed since its restore. Its snapshots look like those of a cluster
+ * whose servers were all replaced, so they open no break.
+ *
+ * The difference is that a chain of shared members leads from old servers to their replacements, unless all were
+ * replaced between two backups. Servers that no such chain connects with the newest backup are called strangers.
  */
 import { nameOf } from '../archive/backup-names.ts';
 import { isFromElsewhere } from './addresses.ts';
@@ -8,12 +11,15 @@ import { isOfOperator, isOrdinary, type ListedBackup } from './backup.ts';
 import { sinceTakeOver, type Line, type Viewpoint } from './line.ts';
 import { hasMemberAt } from './raft-log.ts';
 
-/** Bounds what is kept where servers change all the time. */
+/**
+ * For how many other servers, or sets of servers, retention keeps backups. This is a bound for servers that change
+ * often.
+ */
 export const MAX_OTHER_SERVERS = 3;
 
 /**
- * The backups of servers from which no chain of shared members leads to those of `newest`, and which no acceptance or take-over has
- * followed. Each set of servers has a list, and the newest comes first.
+ * Returns the backups of strangers to `newest` that no acceptance or take-over has followed. There is one list for each
+ * set of servers. The lists, and the backups in each list, are sorted newest first.
  */
 export function backupsOfStrangers({ steps }: Line, newest: ListedBackup): ListedBackup[][] {
   if (isOfOperator(newest) || newest.raft.members === undefined) return [];
@@ -33,7 +39,7 @@ export function backupsOfStrangers({ steps }: Line, newest: ListedBackup): Liste
   return sets.slice(1).map(({ backups }) => backups);
 }
 
-/** The last backup of the servers that a command names, if `latest` is of strangers to them. */
+/** Returns the last backup of the servers that a command names, if they are strangers to the servers of `latest`. */
 export function lastOfNamedServers(
   line: Line,
   latest: ListedBackup,
@@ -41,7 +47,7 @@ export function lastOfNamedServers(
 ): ListedBackup | undefined {
   const { addresses, raftAddress } = view;
   const others = backupsOfStrangers(line, latest).flat().filter(isOrdinary);
-  // Servers that back up through 127.0.0.1 all have one address, so a member counts first.
+  // The Raft member is checked before the address, because all servers that back up through 127.0.0.1 have one address.
   if (raftAddress !== undefined) {
     const ofMember = [latest, ...others].find((each) => hasMemberAt(each, raftAddress));
     if (ofMember !== undefined) return ofMember === latest ? undefined : ofMember;
@@ -50,7 +56,7 @@ export function lastOfNamedServers(
   return others.find((each) => each.source !== undefined && !isFromElsewhere(each, addresses));
 }
 
-/** Why `latest` is in doubt if {@link lastOfNamedServers} finds a backup. */
+/** Returns the message that `latest` is in doubt, for a backup that {@link lastOfNamedServers} has found. */
 export function strangerMessage(latest: ListedBackup, own: ListedBackup): string {
   return `backup ${nameOf(latest.key)} has no server in common with the older ${nameOf(own.key)}, which is of the servers that you have named. It may be of a clone`;
 }

@@ -1,4 +1,7 @@
-/** Breaks after which the backups lack a secrets engine, or most of its data. Only a restore ends one: new entries are not the lost ones. */
+/**
+ * Finds the content breaks: those after which the backups lack a secrets engine, or most of its data. Only a restore
+ * undoes such a loss. A count that grows again does not, because new entries are not the lost ones.
+ */
 import { MAX_LISTED_ENGINES, type EngineCounts } from '../archive/engine-list.ts';
 import type { ListedBackup } from './backup.ts';
 import { basisOf, enginesOf, keepsShare, totalsOf, type Basis, type Change } from './counts.ts';
@@ -7,15 +10,15 @@ import { describeLostEngine, type Measure } from './losses.ts';
 import { after, restoresBefore, type Step, type TakeOver } from './line.ts';
 import { nameOf } from '../archive/backup-names.ts';
 
-/** Less than this share of an earlier count is a loss. */
+/** A count that falls below this share of an earlier count is a loss. */
 const LOST = 0.5;
-/** This share of an earlier count is about the same data. */
+/** A count that reaches this share of an earlier count stands for about the same data. */
 const REGAINED = 0.9;
 
-/** The one that tells people most comes first. */
+/** The counts that are compared for each engine. The one that is most useful in a message comes first. */
 const MEASURES = ['secrets', 'versions', 'entries'] as const satisfies Measure[];
 
-/** One count of one engine in a backup. */
+/** One count of one engine in one backup. */
 interface Sample {
   readonly backup: ListedBackup;
   readonly counts: Readonly<Record<Basis, number>>;
@@ -23,28 +26,30 @@ interface Sample {
   readonly kind: EngineCounts['kind'];
 }
 
-/** A break, with what is needed to see its end. */
+/** A content break, with the facts that are needed to find out whether it has ended. */
 export interface Loss {
   readonly found: Break;
-  /** The backup that has the data. */
+  /** The backup that has the lost data. */
   readonly good: ListedBackup;
-  /** Position of the step that shows it. */
+  /** The position of the first backup that shows the loss, among the compared backups. */
   readonly at: number;
   /** How many entries were lost. */
   readonly size: number;
 }
 
 /**
- * The losses on a line, also those that have ended. Each engine is compared with the kept backup in which it was largest, so growth
- * elsewhere hides nothing, and thinning invents nothing.
- * @param steps the backups of one cluster ID
+ * Finds the losses among the compared backups, including losses that have ended. Each engine is compared with its peak,
+ * which is the kept backup in which it was largest. So the growth of other engines hides no loss, and the deletion of
+ * backups in between creates none.
+ * @param compared the backups of one cluster ID, oldest first
  */
 export function findLosses(steps: readonly Step[]): Loss[] {
   const losses: Loss[] = [];
   let peaks = new Map<string, Map<Measure, Sample>>();
   let previous: ListedBackup | undefined;
   for (const [at, { backup, takeOver }] of steps.entries()) {
-    // What a restore has replaced on purpose is no loss. What is lost between the restore and the next backup is one.
+    // After a take-over, the comparison starts again from the restored backup. Data that the restore has replaced on
+    // purpose is no loss, but data that is lost between the restore and the next backup is one.
     if (takeOver !== undefined) {
       previous = takeOver.restored?.cluster.id === backup.cluster.id ? takeOver.restored : undefined;
       peaks = new Map();
@@ -62,6 +67,7 @@ export function findLosses(steps: readonly Step[]): Loss[] {
 
 type Found = Omit<Loss, 'at'>;
 
+/** Builds the loss between a good and a bad backup. `more` replaces fields of its break. */
 function lossOf(
   [good, bad]: readonly [ListedBackup, ListedBackup],
   { had, left }: Change,
@@ -83,7 +89,10 @@ function lossOf(
   return { found, good, size: had - left };
 }
 
-/** Compares each count with its peak. The backup becomes the new peak where it is larger, or has lost. */
+/**
+ * Compares each count of each engine with its peak, returns the losses, and updates `peaks`. The backup becomes the new
+ * peak where its count is at least as large, and also where it shows a loss, so that each loss is found once.
+ */
 function compareEngines(
   peaks: Map<string, Map<Measure, Sample>>,
   previous: ListedBackup | undefined,
@@ -92,7 +101,7 @@ function compareEngines(
   const listed = enginesOf(backup);
   if (listed === undefined) return [];
   for (const id of listed.keys()) if (!peaks.has(id)) peaks.set(id, new Map());
-  // A full list leaves out the smallest engines.
+  // A full list leaves out the smallest engines, so an unlisted engine may be as large as the last listed one.
   const most = listed.size < MAX_LISTED_ENGINES ? 0 : ([...listed.values()].at(-1)?.entries ?? 0);
   return [...peaks].flatMap(([id, ofEngine]) => {
     const all = MEASURES.flatMap((measure) => {
@@ -109,21 +118,25 @@ function compareEngines(
       return isLost ? engineLoss({ id, measure }, peak, previous ?? peak.backup, sample) : [];
     });
     if (all.length < 2) return all;
-    // An engine that is gone has lost in every measure.
+    // An engine that is gone has lost in every measure. Measures that keep the same backups are reported once.
     const distinct = Map.groupBy(all, ({ found }) => found.withData.join());
     return [...distinct.values()].flatMap((same) => same.slice(0, 1));
   });
 }
 
+/** Returns the counts of two samples on the basis that both backups have. */
 function changeOf(older: Sample, newer: Sample): Change {
   const basis = basisOf(older.backup, newer.backup);
-  // The settings that a transit engine has left without its keys look like secrets of KV version 1.
+  // A transit engine without keys still has settings, which look like secrets of KV version 1 and must not count.
   const hasNoKeys =
     basis === 'lasting' && older.kind === 'transit' && newer.isListed && newer.kind === undefined;
   return { had: older.counts[basis], left: hasNoKeys ? 0 : newer.counts[basis] };
 }
 
-/** @param unlisted the count of an engine that the backup does not list */
+/**
+ * Reads one count of one engine from a backup.
+ * @param unlisted gives the count to assume if the backup does not list the engine
+ */
 function sampleOf(
   backup: ListedBackup,
   id: string,
@@ -138,7 +151,10 @@ function sampleOf(
   return { backup, counts, isListed: all !== undefined, kind: lasting?.kind };
 }
 
-/** After a sudden loss the backup before it has the data. After a slow one, the peak has most, and the one before has the newest. */
+/**
+ * Builds the loss of one engine, and chooses its last good backup. After a sudden loss, that is the previous backup.
+ * After a slow loss it is the peak, which has the most data, and the previous backup is kept too for the newest data.
+ */
 function engineLoss(
   { id, measure }: { readonly id: string; readonly measure: Measure },
   peak: Sample,
@@ -149,7 +165,7 @@ function engineLoss(
   const [decline, step] = [changeOf(peak, last), changeOf(last, bad)];
   const good = decline.left >= decline.had * REGAINED && step.left < step.had * LOST ? last : peak;
   const { isListed } = bad;
-  // KV version 2 always stores its configuration, so it is listed as long as it exists.
+  // Only KV version 2 is known to have vanished. It always stores its configuration, so it is listed while it exists.
   const hasVanished = !isListed && sampleOf(good.backup, id, 'secrets').counts.all > 0;
   const withData = [...new Set([good.backup.key, ...(step.had > 0 ? [previous.key] : [])])];
   const change = changeOf(good, bad);
@@ -166,13 +182,15 @@ function engineLoss(
   return lossOf([good.backup, bad.backup], entries, measure, more);
 }
 
-/** Only the counts of what lasts have kinds, but only KV version 2 counts secrets. */
+/**
+ * Returns the kind of an engine. Only the lasting counts name kinds, but an engine that counts secrets is KV version 2.
+ */
 function kindOf(backup: ListedBackup, id: string, basis: Basis): EngineCounts['kind'] {
   const { kind, secrets = 0 } = enginesOf(backup, basis)?.get(id) ?? {};
   return secrets > 0 ? 'kv2' : kind;
 }
 
-/** What is lacking of an engine, for a break that only a mark shows. */
+/** Describes the lost data of an engine, for a break that only a mark shows. */
 export function lackedOfEngine(id: string, good: ListedBackup | undefined): string {
   const counts = good && enginesOf(good, basisOf(good))?.get(id);
   const measure = MEASURES.find((each) => (counts?.[each] ?? 0) > 0);
@@ -182,7 +200,11 @@ export function lackedOfEngine(id: string, good: ListedBackup | undefined): stri
   return `data of ${describeLostEngine({ id, kind, measure, had: counts[measure], left: 0 })}`;
 }
 
-/** If half of all entries are gone at once, any older backup may be the good one. Where a backup does not list all engines, their number is compared. */
+/**
+ * Compares the totals of two consecutive backups. If more than half of all entries are gone at once, the break concerns
+ * the whole cluster, since any older backup may be the good one. If the previous backup does not list all its engines,
+ * a drop in the number of engines is a loss too.
+ */
 function compareTotals(previous: ListedBackup, backup: ListedBackup): Found[] {
   const totals = totalsOf(previous, backup);
   if (totals === undefined) return [];
@@ -195,8 +217,9 @@ function compareTotals(previous: ListedBackup, backup: ListedBackup): Found[] {
 }
 
 /**
- * Whether a break that was found by all entries is none by those that last, as after credentials have expired.
- * @param bad the very backup that has shown it: a later one may have new entries in place of the lost ones
+ * Whether a break that was found by counting all entries is no loss by the lasting counts, as after credentials have
+ * expired.
+ * @param bad the backup that first showed the break. A later backup may have new entries in place of the lost ones.
  */
 export function isFalseAlarm(found: Break, good: ListedBackup, bad: ListedBackup | undefined): boolean {
   const { engine, keepsAll, isOfLasting } = found;
@@ -208,8 +231,9 @@ export function isFalseAlarm(found: Break, good: ListedBackup, bad: ListedBackup
 }
 
 /**
- * Whether a later step has undone a loss that the backups show: a restore of data from before it, or the return of a vanished engine.
- * This must stay true whatever is deleted later, so it is lenient. The mark of the loss is held to {@link isBack}.
+ * Whether a loss that the backups show was undone later, by a restore of data from before the loss or by the return of
+ * a vanished engine. The result must stay true whichever backups are deleted later, so half of the data is enough here.
+ * The mark of the loss has to pass the stricter test of {@link isBack}.
  */
 export function isUndone({ found, good, at }: Loss, steps: readonly Step[]): boolean {
   const has = (backup: ListedBackup): boolean => hasDataOf(good, backup, found, LOST);
@@ -223,8 +247,8 @@ export function isUndone({ found, good, at }: Loss, steps: readonly Step[]): boo
 }
 
 /**
- * Whether the data of a marked break is there again.
- * @param later the steps after the first bad one
+ * Whether a restore has brought back nearly all data of a break that a mark stores.
+ * @param later the compared backups after the first bad one
  */
 export function isBack(found: Break, good: ListedBackup, later: readonly Step[]): boolean {
   const has = (backup: ListedBackup | undefined): boolean =>
@@ -240,12 +264,14 @@ export function isBack(found: Break, good: ListedBackup, later: readonly Step[])
   });
 }
 
-/** Whether a backup has the engine that had vanished. Only a restore brings its UUID back. */
+/** Whether a backup has the engine that had vanished in a break. Only a restore brings an engine's UUID back. */
 export function hasReturned({ engine }: Break, backup: ListedBackup): boolean {
   return engine?.hasVanished === true && enginesOf(backup)?.has(engine.id) === true;
 }
 
-/** Whether a backup has a share of what the good one had: in the engine of a break, or else as a whole. */
+/**
+ * Whether a backup has at least a share of the data of the good backup: of the break's engine, or else of all entries.
+ */
 function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: Break, share: number): boolean {
   if (engine !== undefined && enginesOf(good)?.has(engine.id) === true) {
     const changes = MEASURES.map((each) =>
@@ -257,7 +283,10 @@ function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: Break, 
   return totals === undefined || keepsShare(totals, share);
 }
 
-/** The break of an open loss, told of the last backup that still shows it. Earlier executors read no mark, and need that backup. */
+/**
+ * Returns the break of an open loss, with the last backup that still shows the loss as its `evidence`. Earlier
+ * executors read no marks, and need that backup to see the loss.
+ */
 export function breakOfLoss({ found, good, at }: Loss, steps: readonly Step[]): Break {
   const since = steps.slice(at).map(({ backup }) => backup);
   const end = since.findIndex((backup, position) => position > 0 && hasDataOf(good, backup, found, LOST));

@@ -1,20 +1,23 @@
 /**
- * What the manifest of a backup counts. It has two sets of counts: all entries, as every release writes them, and only those that last.
- * Only like is compared with like, so two backups are compared by what lasts if both count that.
+ * Reads the counts of stored entries from manifests, and makes those of two backups comparable.
+ *
+ * A manifest has up to two sets of counts. One covers all entries, and every release writes it. The other, the lasting
+ * counts, covers only user data that the server never removes by itself. Two backups are compared by their lasting
+ * counts if both have them, and otherwise by all entries.
  */
 import { parseEngineList, parseLastingList, type EngineCounts } from '../archive/engine-list.ts';
 import type { ListedBackup } from './backup.ts';
 import { comparableContents } from './earlier-releases.ts';
 
-/** Which of the two sets. */
+/** The set of counts by which backups are compared. */
 export type Basis = 'lasting' | 'all';
 
-/** The engines of a backup by their short IDs, largest first. */
+/** The secrets engines of a backup by their short IDs, largest first. */
 export type Engines = ReadonlyMap<string, EngineCounts>;
 
 const parsed = new WeakMap<ListedBackup, Readonly<Record<Basis, Engines | undefined>>>();
 
-/** Undefined if the manifest has no such list. */
+/** Returns the secrets engines that a manifest lists, or undefined if it has no list for this basis. */
 export function enginesOf(backup: ListedBackup, basis: Basis = 'all'): Engines | undefined {
   const { contents } = backup;
   if (!parsed.has(backup))
@@ -22,32 +25,32 @@ export function enginesOf(backup: ListedBackup, basis: Basis = 'all'): Engines |
   return parsed.get(backup)?.[basis];
 }
 
-/** The counts that all of these backups have. */
+/** Returns the best set of counts that all of these backups have. */
 export function basisOf(...backups: readonly ListedBackup[]): Basis {
   return backups.every((each) => enginesOf(each, 'lasting') !== undefined) ? 'lasting' : 'all';
 }
 
-/** A count of an older and a newer backup. */
+/** One count in two backups: what the older backup `had`, and what is `left` in the newer one. */
 export interface Change {
   readonly had: number;
   readonly left: number;
 }
 
-/** The counts of two backups as a whole. */
+/** The total counts of two backups. */
 export interface Totals {
   readonly entries: Change;
   readonly mounts: Change;
-  /** To add to both counts of entries before one is divided by the other. */
+  /** A number that is added to both counts of entries before they are compared. See {@link NEW_SERVER}. */
   readonly base: number;
 }
 
 /**
- * About the entries of a new server, none of which lasts as user data. Without them, a server with few secrets would lose half of its
- * data with every small engine.
+ * The approximate number of entries of a new server, none of which is lasting user data. It is added to lasting totals.
+ * Otherwise a server with few secrets would lose half of its data with every small engine that is removed.
  */
 const NEW_SERVER = 36;
 
-/** Undefined if one of the backups has no counts. */
+/** Returns the total counts of two backups on the same basis, or undefined if one of the backups has no counts. */
 export function totalsOf(older: ListedBackup, newer: ListedBackup): Totals | undefined {
   const [before, now] = [older.contents, comparableContents(newer, older)];
   if (before === undefined || now === undefined) return undefined;
@@ -66,14 +69,14 @@ export function totalsOf(older: ListedBackup, newer: ListedBackup): Totals | und
   };
 }
 
-/** Whether the newer backup has at least this share of the entries. */
+/** Whether the newer backup has at least this share of the older backup's entries. */
 export function keepsShare({ entries: { had, left }, base }: Totals, share: number): boolean {
   return left + base >= (had + base) * share;
 }
 
 type Contents = NonNullable<ListedBackup['contents']>;
 
-/** Issued certificates are left out if both backups count them: a tidy is no loss. */
+/** Returns the number of entries without issued certificates, if both backups count those. A tidy of PKI is no loss. */
 function withoutCertificates({ entries, certificates = 0 }: Contents, other: Contents): number {
   return other.certificates === undefined ? entries : entries - certificates;
 }

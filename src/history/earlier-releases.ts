@@ -1,7 +1,7 @@
 /**
- * What the marks and manifests of earlier releases mean. Their executors may still run beside later ones.
- * - 0.1.0 lists no engines, counts cubbyholes, and records no restore.
- * - 0.2.0 names no members, and marks the backups around a restore.
+ * Interprets the marks and manifests of earlier releases, whose executors may still run beside later ones.
+ * - 0.1.0 lists no engines, counts the entries of cubbyholes, and records no restore.
+ * - 0.2.0 names no Raft members, and records a restore by marks beside the backups involved.
  * - 0.2.0 and 0.3.0 count entries that the server removes by itself.
  */
 import { posix } from 'node:path';
@@ -14,34 +14,40 @@ import { continues } from './raft-log.ts';
 import type { Stored } from './records.ts';
 import * as z from 'zod';
 
-/** `.replaced`, `.replacing` and `.revised`, beside the last backup of the data that a restore has replaced. */
+/**
+ * The marks `.replaced`, `.replacing` and `.revised`, by which 0.2.0 records a restore. They stand beside the last
+ * backup of the data that the restore has replaced.
+ */
 export const replacedSchema = z.object({
-  /** The backup that was restored. */
+  /** The key of the backup that was restored. */
   key: z.string(),
-  /** ID of the cluster after the restore. */
+  /** The cluster ID after the restore. */
   clusterId: z.string(),
-  /** The servers that received it. */
+  /** The addresses of the servers that received the snapshot. */
   addresses: z.array(z.string()).readonly(),
   /** Whether the run saw that the old data is gone. */
   proven: z.boolean(),
   time: z.iso.datetime().optional().catch(undefined),
 });
 
-/** See {@link replacedSchema}. */
+/** The content of a mark of a restore. See {@link replacedSchema}. */
 export type Replaced = z.output<typeof replacedSchema>;
 
-/** The marks beside one backup. */
+/** The marks of restores that stand beside one backup. */
 export interface Marks {
   readonly key: string;
-  /** Absent if its manifest cannot be read. */
+  /** The marked backup. Absent if its manifest cannot be read. */
   readonly backup?: ListedBackup | undefined;
-  /** Restores that followed this backup. */
+  /** The marks of the restores that followed this backup. */
   readonly replaced: readonly Stored<Replaced>[];
-  /** `.restored`: this backup was restored. It has no content but its time. */
+  /**
+   * The mark `.restored`, which says that this backup was restored. Only the time at which the store received it
+   * counts.
+   */
   readonly restored?: Omit<Stored<never>, 'content'> | undefined;
 }
 
-/** The restores of the records, and those that only marks show. */
+/** Returns the recorded restores, and in addition the restores that only marks show. */
 export function addRestoresOfMarks(recorded: readonly Restore[], marks: readonly Marks[]): Restore[] {
   const isRecorded = (one: Restore): boolean =>
     recorded.some(
@@ -52,7 +58,7 @@ export function addRestoresOfMarks(recorded: readonly Restore[], marks: readonly
         other.takesOver === one.takesOver,
     );
   const known = [...recorded, ...marks.flatMap(restoresAfter).filter((one) => !isRecorded(one))];
-  // A move of the bucket changes the time of a mark, so it counts only where nothing else names its backup.
+  // A mark `.restored` counts only if no other restore names its backup, because a move of the bucket changes its time.
   const restored = marks
     .flatMap(({ key, restored: mark }) =>
       mark ? { record: mark.key, restored: key, received: mark.received, beside: key } : [],
@@ -61,7 +67,10 @@ export function addRestoresOfMarks(recorded: readonly Restore[], marks: readonly
   return [...known, ...restored];
 }
 
-/** A restore was taken as meant if it followed a pre-restore backup, or changed the cluster ID. */
+/**
+ * Converts the marks beside a backup into the restores that followed it. A confirmed restore counts as a take-over if
+ * it followed a pre-restore backup or changed the cluster ID, since 0.2.0 took such a restore as intended.
+ */
 function restoresAfter({ key, backup, replaced }: Marks): Restore[] {
   const {
     time: made = new Date(0),
@@ -93,8 +102,10 @@ function isOfSameBackup({ restored: one }: Restore, { restored: other }: Restore
 }
 
 /**
- * Whether a restore of 0.2.0, which has no `--test`, went to other servers than those of a backup.
- * @param own further addresses of those servers: a restore may name only the leader, and a standby sends backups
+ * Whether a restore by 0.2.0 was a test, because it went to other servers than those that made a backup. That release
+ * has no `--test`.
+ * @param own further addresses of the backup's servers. A restore may name only the leader, while a standby sends the
+ *   backups.
  */
 export function wasTest(
   { addresses }: Restore,
@@ -104,7 +115,10 @@ export function wasTest(
   return addresses !== undefined && isFromElsewhere(backup, addresses) && !shareAddress(addresses, own);
 }
 
-/** Whether the pre-restore backup of such a restore does not fit between two backups of one cluster, and so is of other servers. */
+/**
+ * Whether `saved`, the pre-restore backup of a restore by 0.2.0, comes from other servers. It does if `next` continues
+ * `previous`, while `saved` does not.
+ */
 export function interrupts(
   saved: ListedBackup | undefined,
   previous: ListedBackup | undefined,
@@ -118,32 +132,44 @@ export function interrupts(
   );
 }
 
-/** Whether 0.1.0 has made a backup. */
+/** Whether a backup was made by 0.1.0. */
 export function isLegacy({ contents, legacyContents }: ListedBackup): boolean {
   return contents?.engines === undefined || legacyContents !== undefined;
 }
 
-/** Whether reading a backup gives counts that its manifest lacks. One with members has none only if counting has failed. */
+/**
+ * Whether reading a backup's snapshot would give counts that its manifest lacks. A manifest that names members but has
+ * no counts does not qualify, because counting its snapshot has already failed.
+ */
 export function canBeRecounted(backup: ListedBackup): boolean {
   return backup.contents === undefined ? backup.raft.members === undefined : isLegacy(backup);
 }
 
-/** Whether a backup lists its engines, but not what lasts of them. */
+/** Whether a backup lists its engines but has no lasting counts, as those of 0.2.0 and 0.3.0 do. */
 export function lacksLastingCounts(backup: ListedBackup): boolean {
   return !isLegacy(backup) && backup.contents?.lasting === undefined;
 }
 
-/** Whether a restore counts as having followed a backup, although there is no record: 0.1.0 leaves none. */
+/**
+ * Whether a restore is assumed to have followed a backup. That is so for a pre-restore backup of 0.1.0, which leaves no
+ * record of its restores.
+ */
 export function impliesRestore(backup: ListedBackup): boolean {
   return backup.kind === 'pre-restore' && isLegacy(backup);
 }
 
-/** The counts of a backup that can be compared with an older one's. */
+/**
+ * Returns the counts of `next` that can be compared with those of `older`. If `older` has only the counts of 0.1.0,
+ * these are the counts that 0.1.0 gave `next`, where it has them.
+ */
 export function comparableContents(next: ListedBackup, older: ListedBackup): BackupManifest['contents'] {
   return older.contents?.engines === undefined ? (next.legacyContents ?? next.contents) : next.contents;
 }
 
-/** A backup without the counts of 0.1.0, for a command that does not count again: expired cubbyholes would look like a loss. */
+/**
+ * Returns a backup without the counts that 0.1.0 gave it. This is for commands that do not count the snapshot again, to
+ * which expired cubbyholes would look like a loss.
+ */
 export function withoutLegacyCounts(backup: ListedBackup): ListedBackup {
   return backup.contents?.engines === undefined ? { ...backup, contents: undefined } : backup;
 }

@@ -1,8 +1,11 @@
-/** What a cluster's history consists of: backups, restores, acceptances and breaks. */
+/**
+ * The types of a cluster's history (backups, restores, acceptances and breaks), and the rules that place a restore
+ * among the backups. docs/contributing/architecture.md has a glossary and a worked example.
+ */
 import { posix } from 'node:path';
 import type { ListedBackup } from './backup.ts';
 import { isFirstHand } from './order.ts';
-/** The values of {@link Break.kind}. Marks store them. */
+/** The values of {@link Break.kind}. Marks in the bucket store them, so they must not be renamed. */
 export const BREAK_KINDS = [
   'OtherCluster',
   'OtherServers',
@@ -11,39 +14,52 @@ export const BREAK_KINDS = [
   'EntriesLost',
 ] as const;
 
-/** A point after which the backups may lack data that an earlier one has. */
+/** A point in the history after which the backups may lack data that an earlier backup has. */
 export interface Break {
   /**
+   * What has happened. `EntriesLost` is a content break, and the other kinds are identity breaks.
    * - `OtherCluster`: OpenBao's cluster ID has changed.
-   * - `OtherServers`: the ID is the same, but the Raft log is another.
+   * - `OtherServers`: the cluster ID is the same, but the backups come from different Raft logs.
    * - `LogWentBack`: the Raft index has fallen.
    * - `SharedFolder`: another cluster backs up into the same folder.
-   * - `EntriesLost`: an engine, or the data as a whole, has vanished or halved.
+   * - `EntriesLost`: a secrets engine, or the data as a whole, has vanished or halved.
    */
   readonly kind: (typeof BREAK_KINDS)[number];
-  /** Names the first affected backup, what it lacks, and the last one before it. */
+  /** A sentence for people that names the first affected backup, what it lacks, and the last good backup. */
   readonly message: string;
-  /** What the later backups lack, as a noun: `a KV 2 engine with 10 secrets (UUID eb33d05a)`. */
+  /** What the later backups lack, as a noun phrase: `the KV 2 engine with 10 secrets (UUID eb33d05a)`. */
   readonly lacks: string;
-  /** Key of the last backup before it. */
+  /** The key of the last good backup, which is the last one before the break. */
   readonly lastGood: string;
-  /** Key of the first backup after it; absent if only a mark of an earlier release shows it. */
+  /** The key of the first backup after the break. Absent if only a mark of an earlier release shows the break. */
   readonly firstBad?: string | undefined;
-  /** Whether it concerns the whole cluster, so that any older backup may be the good one. */
+  /** Whether the break concerns the whole cluster. Retention then keeps all backups, since any may be the good one. */
   readonly keepsAll: boolean;
-  /** Keys of the backups that have the data. Each gets a mark, which keeps the break open whatever else is deleted. */
+  /**
+   * The keys of the backups that have the lost data. Each of them gets a mark, which keeps the break open whatever else
+   * is deleted.
+   */
   readonly withData: readonly string[];
-  /** Key of the last backup that still shows it. */
+  /** The key of the last backup that still shows the loss. Retention keeps it for executors that read no marks. */
   readonly evidence?: string | undefined;
-  /** The secrets engine that it is about. `hasVanished` if only a restore can bring that one back. */
+  /** The secrets engine that has lost data. `hasVanished` is true if only a restore can bring that engine back. */
   readonly engine?: { readonly id: string; readonly hasVanished: boolean } | undefined;
-  /** Set if `keepLostFor` covers it: the key of the backup from which its time runs, and when that ends. */
+  /** Set if `keepLostFor` covers the loss: the key of the backup at which the period starts, and the period's end. */
   readonly kept?: { readonly since: string; readonly until: Date };
-  /** Set if the counts of what lasts show it. Earlier releases find a loss by all entries, also by those that expire. */
+  /**
+   * Set if the lasting counts (see counts.ts) show the loss. Earlier releases compare all entries, including those that
+   * expire, so their losses may be false alarms.
+   */
   readonly isOfLasting?: boolean | undefined;
-  /** Set if only a mark shows it, whose backup has vanished. It is reported, but there is nothing to keep or to choose. */
+  /**
+   * Set if only a mark shows the break, and the marked backup has vanished. The break is reported, but there is no
+   * backup to keep or to choose.
+   */
   readonly isGone?: boolean;
-  /** Set if `lastGood` is of an earlier origin and cluster ID. Retention never deletes those, so it has nothing to hold. */
+  /**
+   * Set if `lastGood` has an earlier origin and another cluster ID. Retention never deletes such backups, so the break
+   * causes no hold.
+   */
   readonly isOfPredecessor?: boolean;
 }
 
@@ -52,67 +68,81 @@ export function byScope(a: Break, b: Break): number {
   return Number(b.keepsAll) - Number(a.keepsAll);
 }
 
-/** What the mark `.keep` has of a break. */
+/** The fields of a break that the mark `.keep` stores. */
 export type StoredBreak = Pick<Break, 'kind' | 'firstBad' | 'keepsAll' | 'engine' | 'isOfLasting'>;
 
 /** A restore that has, or may have, replaced the cluster's data. */
 export interface Restore {
-  /** Key of the record or mark that shows it. */
+  /** The key of the record or mark that shows the restore. */
   readonly record: string;
-  /** Key of the restored backup, or the path of its file; absent if the record cannot be read. */
+  /** The key of the restored backup, or the path of its file. Absent if the record cannot be read. */
   readonly restored?: string | undefined;
+  /** The checksum of the restored snapshot, which identifies the backup under any name. */
   readonly sha256?: string | undefined;
-  /** When it ended, or else began. Absent if only the store's time is known. */
+  /** When the restore ended, or when it began if no end is recorded. Absent if only the store's time is known. */
   readonly time?: Date | undefined;
-  /** When the store received the record, by its own clock. */
+  /** When the store received the record, by the store's clock. */
   readonly received: Date;
   readonly origin?: string | undefined;
-  /** Whether its servers continue the cluster. That counts once `clusterId` confirms the restore. */
+  /**
+   * Whether the restored servers continue the cluster. This counts only once the restore is confirmed, by `clusterId`
+   * or by the next backup.
+   */
   readonly takesOver?: boolean | undefined;
-  /** If the take-over was not stated: the name of the pre-restore backup that shows it. It holds only for that backup's servers. */
+  /**
+   * The file name of the pre-restore backup from which the take-over was inferred, if the user did not state it. Such a
+   * take-over applies only to the servers of that backup.
+   */
   readonly shownBy?: string | undefined;
-  /** ID of the cluster afterwards, if the run saw that the old data is gone. */
+  /**
+   * The cluster ID after the restore. Set only if the run saw that the old data is gone, which confirms the restore.
+   */
   readonly clusterId?: string | undefined;
-  /** The addresses that it was sent to. Absent in a record of 0.3.0. */
+  /** The addresses that the snapshot was sent to. Absent in a record of 0.3.0. */
   readonly servers?: readonly string[] | undefined;
-  /** What shows later whether a backup is of those servers, and has the restored data. Absent in a record of 0.3.0. */
+  /**
+   * The leader that received the snapshot. It shows later whether a backup comes from the restored servers, and has the
+   * restored data. Absent in a record of 0.3.0.
+   */
   readonly target?: Recipient | undefined;
-  /** For the mark of an earlier release: the servers that received it. */
+  /** The addresses that the snapshot was sent to, if the restore is known from the mark of an earlier release. */
   readonly addresses?: readonly string[] | undefined;
-  /** Whether the record came from another store. */
+  /** Whether the record was copied from another store. */
   readonly copied?: boolean | undefined;
-  /** For the mark of an earlier release: key of the backup that it goes with. */
+  /**
+   * The key of the backup beside which an earlier release has marked the restore. The mark is deleted with that backup.
+   */
   readonly beside?: string | undefined;
 }
 
 /** The leader that a restore was sent to. */
 interface Recipient {
-  /** The ID that its cluster had before. */
+  /** The cluster ID that the leader had before the restore. */
   readonly clusterId?: string | undefined;
-  /** Its address as a member of Raft. */
+  /** The leader's address as a member of Raft. */
   readonly raftAddress?: string | undefined;
-  /** The index of the snapshot. Its log continues after that. */
+  /** The Raft index of the restored snapshot. The leader's log continues after this index. */
   readonly raftIndex: number;
 }
 
-/** A backup that a person has declared right. No break before it is open. */
+/** A backup whose data a person has declared right. No break before that backup is open. */
 export interface Acceptance {
   readonly key: string;
   readonly origin?: string | undefined;
 }
 
-/** The mark `.keep`, beside the last backup before a break. */
+/** The mark `.keep`, which stands beside the last good backup of a break. */
 export interface BreakMark {
   readonly key: string;
-  /** Absent in a mark of an earlier release, and in one that cannot be read. */
+  /** The breaks that the mark stores. Absent in a mark of an earlier release, and in a mark that cannot be read. */
   readonly breaks?: readonly StoredBreak[] | undefined;
-  /** Whether the snapshot of that backup is gone. */
+  /** Whether the snapshot of the marked backup is gone. */
   readonly isOrphan?: boolean;
 }
 
-/** What a store shows of one cluster besides its backups. */
+/** What a store has recorded about one cluster, besides its backups. */
 export interface Past {
-  /** Oldest first. */
+  /** The restores, oldest first. */
   readonly restores: readonly Restore[];
   readonly acceptances: readonly Acceptance[];
   readonly marks: readonly BreakMark[];
@@ -121,30 +151,33 @@ export interface Past {
 /** A past in which nothing has happened. */
 export const EMPTY_PAST: Past = { restores: [], acceptances: [], marks: [] };
 
-/** All that the rules in this folder judge by. */
+/** The backups of a cluster with its recorded past. This is the input of the rules in this folder. */
 export interface History extends Past {
-  /** The oldest key comes first. */
+  /** The backups, sorted by key, oldest first. */
   readonly backups: readonly ListedBackup[];
 }
 
-/** Milliseconds by which stores round their times. */
+/** The amount by which a store may round its times. */
 const ROUNDING = 1_000;
 
-/** Nothing happened after the store received it. This corrects a clock that was ahead. */
+/** Limits a time to the moment at which the store received the object. This corrects a clock that was ahead. */
 const capped = (time: Date, received: Date): number =>
   Math.min(time.getTime(), received.getTime() + ROUNDING);
 
-/** When a restore happened, in milliseconds since 1970. */
+/** Returns when a restore happened, in milliseconds since 1970. */
 export function timeOfRestore({ time, received }: Restore): number {
   return capped(time ?? received, received);
 }
 
-/** When a backup began, on the scale of {@link timeOfRestore}. */
+/** Returns when a backup began, in a form that can be compared with {@link timeOfRestore}. */
 export function startOfBackup({ started, stored = started }: ListedBackup): number {
   return capped(started, stored);
 }
 
-/** Whether a restore came after the start of a backup, by their own times or by the store's. The backup then says nothing of its result. */
+/**
+ * Whether a restore came after the start of a backup, by their own times or by the store's clock. Such a backup does
+ * not show the result of the restore.
+ */
 export function isAfter(restore: Restore, backup: ListedBackup): boolean {
   const { finished, stored = finished, firstStored } = backup;
   const delay = restore.received.getTime() - stored.getTime();
@@ -153,7 +186,10 @@ export function isAfter(restore: Restore, backup: ListedBackup): boolean {
   return timeOfRestore(restore) >= startOfBackup(backup) || (isComparable && delay > ROUNDING);
 }
 
-/** The restores that a backup has not closed; all without one. Each counts, since a later one may have been a test. */
+/**
+ * Returns the restores that came after a backup, or all restores if there is no backup. Every one of them counts, not
+ * just the last, because the last may have been a test.
+ */
 export function openRestores(
   { restores }: Pick<History, 'restores'>,
   backup: ListedBackup | undefined,
@@ -161,7 +197,10 @@ export function openRestores(
   return restores.filter((restore) => backup === undefined || isAfter(restore, backup));
 }
 
-/** The key that the backup of a restore has here, by its name or else by its bytes: a copy has another prefix, and a file any name. */
+/**
+ * Returns the key that a restored backup has among these backups, or else the key in the record. It searches by file
+ * name and then by checksum, because a copy has another prefix, and a file can have any name.
+ */
 export function restoredKey(
   backups: readonly { readonly key: string; readonly sha256?: string }[],
   { restored, sha256 }: Restore,
@@ -174,7 +213,10 @@ export function restoredKey(
   );
 }
 
-/** Keys of those of these backups that were restored since one of the history. Until the next, no other may have the live data. */
+/**
+ * Returns the keys of the backups that were restored after `backup`, as they are named in `among`. Until the next
+ * backup is made, these may be the only ones with the live data.
+ */
 export function restoredSince(
   history: Pick<History, 'restores'>,
   backup: ListedBackup | undefined,

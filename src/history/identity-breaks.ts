@@ -1,11 +1,17 @@
-/** Breaks after which the backups are of another cluster, or of other servers. */
+/**
+ * Finds the identity breaks: those after which the backups come from another cluster, from other servers, or from a
+ * Raft log that went back.
+ */
 import { isOrdinary, type ListedBackup } from './backup.ts';
 import type { Break, History } from './history.ts';
 import { sinceTakeOver, type Line } from './line.ts';
 import { isOtherLog, sharesNoMember } from './raft-log.ts';
 import { nameOf } from '../archive/backup-names.ts';
 
-/** The first break of each kind since the last acceptance or take-over. Only those end one: a log that grows brings nothing back. */
+/**
+ * Returns the first identity break of each kind since the last acceptance or take-over. Only an acceptance or a
+ * take-over ends such a break. A log that grows past its old end brings no data back.
+ */
 export function findIdentityBreaks(history: History, line: Line, newest: ListedBackup): Break[] {
   const steps = sinceTakeOver(line.steps);
   const ordinary = steps.map(({ backup }) => backup).filter(isOrdinary);
@@ -14,7 +20,8 @@ export function findIdentityBreaks(history: History, line: Line, newest: ListedB
   const found = [
     ...breakAfterTakeOver(steps[0]?.takeOver, ordinary[0]),
     ...breaksBetween(ordinary, own),
-    // Each kept backup is compared, so a clone that has grown does not hide behind its own backups.
+    // The newest backup is also compared with every earlier one. Otherwise a clone whose members have changed could
+    // hide behind its own backups.
     ...ordinary
       .flatMap((each) => (each.started <= own.started ? (otherIdentity(each, own, own) ?? []) : []))
       .reverse(),
@@ -25,6 +32,7 @@ export function findIdentityBreaks(history: History, line: Line, newest: ListedB
   ].flatMap((group) => group.slice(0, 1));
 }
 
+/** Builds a break of the whole cluster. `message` continues a sentence that begins with the first bad backup. */
 function breakOf(kind: Break['kind'], lastGood: string, firstBad: string, message: string): Break {
   return {
     kind,
@@ -37,7 +45,7 @@ function breakOf(kind: Break['kind'], lastGood: string, firstBad: string, messag
   };
 }
 
-/** What the backups after a break lack, if nothing more is known than its kind. */
+/** Describes what the backups after a break lack, if only the kind of the break is known. */
 export function lackedAfter(kind: Break['kind'], lastGood: string, firstBad = lastGood): string {
   const name = nameOf(lastGood, firstBad);
   return {
@@ -49,6 +57,7 @@ export function lackedAfter(kind: Break['kind'], lastGood: string, firstBad = la
   }[kind];
 }
 
+/** Returns a break if the first backup after a take-over does not have the cluster ID that the take-over left. */
 function breakAfterTakeOver(
   takeOver: Line['steps'][number]['takeOver'],
   first: ListedBackup | undefined,
@@ -65,9 +74,10 @@ function breakAfterTakeOver(
   ];
 }
 
+/** Compares each backup with the one before it, and its Raft index with the highest index so far. */
 function breaksBetween(ordinary: readonly ListedBackup[], own: ListedBackup): Break[] {
   const found: Break[] = [];
-  /** The backup that is furthest in the log of the present cluster ID. */
+  /** The backup that is furthest in the Raft log, since the cluster ID or the origin last changed. */
   let furthest: ListedBackup | undefined;
   for (const [at, next] of ordinary.entries()) {
     const previous = ordinary[at - 1];
@@ -84,7 +94,10 @@ function breaksBetween(ordinary: readonly ListedBackup[], own: ListedBackup): Br
   return found;
 }
 
-/** A new origin states that the servers may be others, so between two origins only the cluster ID counts. */
+/**
+ * Returns a break if two backups come from different clusters or different servers. A new origin declares that the
+ * servers may be new, so between two origins only the cluster ID is compared.
+ */
 function otherIdentity(earlier: ListedBackup, later: ListedBackup, own: ListedBackup): Break | undefined {
   if (earlier.cluster.id !== later.cluster.id) {
     const found = breakOf(
@@ -102,7 +115,10 @@ function otherIdentity(earlier: ListedBackup, later: ListedBackup, own: ListedBa
   return breakOf('OtherServers', earlier.key, later.key, message);
 }
 
-/** Between two origins, it shows a cluster that has come back on an older volume. */
+/**
+ * Returns a break if the later backup has a lower Raft index, unless the two runs overlapped. Between two origins, a
+ * lower index shows a cluster that has come back on an older volume.
+ */
 function logWentBack(earlier: ListedBackup, later: ListedBackup): Break | undefined {
   const [had, has] = [earlier.raft.index, later.raft.index];
   const isConcurrent = later.started < earlier.finished && earlier.started < later.finished;
@@ -123,12 +139,18 @@ function logWentBack(earlier: ListedBackup, later: ListedBackup): Break | undefi
   };
 }
 
-/** Where the release that made the later backup saw no break, there is none now. */
+/**
+ * Whether the Raft indexes of two backups are compared. They are not if the later backup is from a release that did not
+ * compare them, so that an upgrade reports no old break. Between two origins, the backups must also fit one Raft log.
+ */
 function isComparable(earlier: ListedBackup, later: ListedBackup): boolean {
   if (earlier.origin === later.origin) return later.contents !== undefined;
   return later.raft.members !== undefined && !isOtherLog(earlier, later);
 }
 
+/**
+ * Returns a break if a cluster with another ID, and an origin outside the lineage, has backed up here since `first`.
+ */
 function sharedFolder(
   { backups }: History,
   { whole }: Line,
@@ -149,7 +171,10 @@ function sharedFolder(
   return [{ ...breakOf('SharedFolder', own.key, other.key, message), withData: [] }];
 }
 
-/** The backups of other cluster IDs on a line that no person has decided against. */
+/**
+ * Returns the backups of predecessors: the other cluster IDs in a lineage that no person has decided against, by an
+ * acceptance or a take-over.
+ */
 export function predecessorsOn({ whole, steps }: Line, { cluster }: ListedBackup): ListedBackup[] {
   const open = sinceTakeOver(steps);
   const ordinary = open.map(({ backup }) => backup).filter(isOrdinary);

@@ -1,25 +1,29 @@
+/** Picks the latest backup by dates and Raft positions. verdict.ts decides whether that backup can be trusted. */
 import { SKEW, countSurpassing } from './order.ts';
 import { ADOPTED } from '../archive/manifest.ts';
 import type { ListedBackup } from './backup.ts';
 import { words, type Words } from '../base/words.ts';
 import { nameToRestore } from '../archive/backup-names.ts';
 
-/** Whether a time is further ahead than clock skew explains. */
+/** Whether a time is further in the future than clock skew explains. */
 export function isFuture(time: Date, now: Date): boolean {
   return time.getTime() > now.getTime() + SKEW;
 }
 
-/** What narrows down the latest backup. */
+/** The options that narrow the search for the latest backup. */
 export interface LatestFilter {
-  /** Only those that were finished before it count. For an adopted one, only its start is known. */
+  /**
+   * Only backups that were finished before this time count. For an adopted backup, whose manifest a later run has
+   * written, only the start is known and counts instead.
+   */
   readonly before?: Date | undefined;
-  /** Backups of this origin are preferred, if there are any. Another cluster may use the same location. */
+  /** Backups of this origin are preferred if there are any, because another cluster may use the same location. */
   readonly origin?: string | undefined;
 }
 
 /**
- * The backup that people mean by the latest, or by the latest from before a moment. One that was made before a restore
- * has data that was replaced on purpose, so it has to be named.
+ * Returns the backup that `latest` means, or with `before` the latest from before that time. A pre-restore backup is
+ * never returned: its data was replaced on purpose, so a user has to name it.
  */
 export function latestBackup(
   backups: readonly ListedBackup[],
@@ -36,8 +40,9 @@ export function latestBackup(
 }
 
 /**
- * The newest backup of the cluster that made the last one; never one that is dated in the future. The Raft index alone is not
- * enough: a lost cluster that was restored from an old backup has a lower index than the history that it abandoned.
+ * Returns the newest backup of the cluster that made the most recent backup, and never one that is dated in the future.
+ * The Raft index alone cannot decide: a lost cluster that was restored from an old backup has a lower index than the
+ * history that it abandoned.
  */
 export function newestBackup(backups: readonly ListedBackup[], now: Date): ListedBackup | undefined {
   const past = backups.filter(({ finished }) => !isFuture(finished, now));
@@ -47,7 +52,7 @@ export function newestBackup(backups: readonly ListedBackup[], now: Date): Liste
   return lastOf(own.filter((each) => surpassing.get(each) === 0));
 }
 
-/** The one that was finished last. */
+/** Returns the backup that was finished last. */
 function lastOf(backups: readonly ListedBackup[]): ListedBackup | undefined {
   return backups.toSorted(byFinish).at(-1);
 }
@@ -57,19 +62,25 @@ export function byFinish(a: ListedBackup, b: ListedBackup): number {
   return timeOf(a) - timeOf(b) || a.finished.getTime() - b.finished.getTime();
 }
 
-/** A backup was not made after the store received it. This corrects a clock that was ahead, and is true of copies too. */
+/**
+ * Returns when a backup was finished, but no later than the store received it. This corrects a clock that was ahead,
+ * and is valid for copies too.
+ */
 function timeOf({ finished, stored = finished }: ListedBackup): number {
   return Math.min(finished.getTime(), stored.getTime());
 }
 
-/** A backup with an earlier date than the latest that may be the newer one, because its clock was behind. */
+/**
+ * Finds a backup that has an earlier date than `latest`, but may be newer because its clock was behind. Such a backup
+ * has a higher Raft index, and the store received it later.
+ */
 export function findMisdated(
   backups: readonly ListedBackup[],
   latest: ListedBackup,
   before?: Date,
 ): ListedBackup | undefined {
   const { stored, finished } = latest;
-  // The times of a copy of the bucket are those of the copying.
+  // In a copy of the bucket, the store's times are those of the copying, and say nothing about the order.
   if (stored === undefined || stored.getTime() > finished.getTime() + SKEW) return undefined;
   return backups.findLast(
     ({ stored: time = stored, ...other }) =>
@@ -83,7 +94,7 @@ export function findMisdated(
   );
 }
 
-/** Why `latest` is ambiguous if {@link findMisdated} finds a backup. */
+/** Returns the message that `latest` is ambiguous, for a backup that {@link findMisdated} has found. */
 export function misdatedMessage(latest: ListedBackup, misdated: ListedBackup): Words {
   return words`latest can mean two backups: ${nameToRestore(latest.key)} has the later date, but ${nameToRestore(misdated.key)} was stored later and has a higher Raft index`;
 }

@@ -1,4 +1,7 @@
-/** The backups that lead to one backup, and the decisions of people between them. Breaks are found along this line. */
+/**
+ * Builds the lineage of a backup: the backups that lead to it, with the acceptances and restores between them. A folder
+ * can also hold the backups of clones and of other clusters, so breaks are searched only along a lineage.
+ */
 import { posix } from 'node:path';
 import { backupName } from './acceptance.ts';
 import { isFromElsewhere, shareAddress } from './addresses.ts';
@@ -8,52 +11,61 @@ import { isAfter, restoredKey, type History, type Restore } from './history.ts';
 import { inOrder, sinceAccepted } from './order.ts';
 import { hasMemberAt, isOtherLog } from './raft-log.ts';
 
-/** A restore whose servers continue the cluster. What it restored is the new baseline. */
+/** A restore whose servers continue the cluster. Later backups are compared with the backup that it restored. */
 export interface TakeOver {
-  /** Key of the restored backup, if it is known. */
+  /** The key of the restored backup, if it is known. */
   readonly key?: string | undefined;
-  /** That backup, if the store still has it. */
+  /** The restored backup, if the store still has it. */
   readonly restored?: ListedBackup | undefined;
-  /** Absent if it is only known that a restore was tried. That excuses lost data, but says nothing of who the cluster is. */
+  /**
+   * The cluster ID after the restore. Absent if it is only known that a restore was tried. Such an attempt excuses lost
+   * data, but does not show which servers are the cluster.
+   */
   readonly clusterId?: string | undefined;
 }
 
-/** A backup in a line. */
+/** A backup that is compared with its neighbours in a lineage, and the restores that came just before it. */
 export interface Step {
   readonly backup: ListedBackup;
-  /** The last one since the step before. */
+  /** The last take-over between the previous backup and this one. */
   readonly takeOver?: TakeOver | undefined;
-  /** The confirmed restores since the step before that did not take over. They excuse no loss, but may have brought lost data back. */
+  /**
+   * The confirmed restores between the previous backup and this one that did not take over. They excuse no loss, but
+   * they may have brought lost data back.
+   */
   readonly restores?: readonly OtherRestore[] | undefined;
 }
 
 /** A restore that has not taken over. */
 export interface OtherRestore extends TakeOver {
-  /** Whether it was sent to the servers of the next backup. */
+  /** Whether the snapshot was sent to the servers that made the next backup. */
   readonly isIntoOwnServers: boolean;
 }
 
-/** What a command knows besides the store. */
+/** What the calling command knows about the cluster, besides what is in the store. */
 export interface Viewpoint {
-  /** The setting `acceptedBackup`. */
+  /** The value of the setting `acceptedBackup`. */
   readonly accepted?: string | undefined;
   /** The addresses of the cluster's servers. */
   readonly addresses?: readonly string[] | undefined;
-  /** The address that their leader has as a member of Raft. */
+  /** The address that the leader of those servers has as a member of Raft. */
   readonly raftAddress?: string | undefined;
 }
 
-/** The line of a backup. */
+/** The backups that lead to one backup. */
 export interface Line {
-  /** All backups of its origin, after those of the origins that it has succeeded. Oldest first. */
+  /** All backups of that backup's origin, after those of the origins that it has succeeded, oldest first. */
   readonly whole: readonly ListedBackup[];
-  /** The last backup of these that a person has accepted. It may have been deleted since. */
+  /** The key of the last of these backups that a person has accepted. That backup may have been deleted since. */
   readonly accepted: string | undefined;
-  /** The part from there on. */
+  /** The backups from the accepted one on, or all of them if none is accepted. Only these can show a break. */
   readonly steps: readonly Step[];
 }
 
-/** The line that a backup is on. It includes later backups of that origin: a wrong clock must not hide any. */
+/**
+ * Builds the lineage of `newest`. The lineage includes backups of the same origin that seem to be later than `newest`,
+ * because a wrong clock must not hide any backup. It leaves out the pre-restore backups of `restore --test`.
+ */
 export function lineOf(history: History, newest: ListedBackup, view: Viewpoint): Line {
   const backups = [
     ...history.backups.filter(({ key, isTest }) => key !== newest.key && isTest !== true),
@@ -63,6 +75,7 @@ export function lineOf(history: History, newest: ListedBackup, view: Viewpoint):
   const whole = lineageOf(inOrder(backups, stored), newest.origin, history);
   const origins = new Set(whole.map(({ origin }) => origin));
   const stated = history.acceptances.filter(({ origin }) => origins.has(origin)).map(({ key }) => key);
+  // Of the setting and the stored acceptances, the one that leaves the fewest backups to compare is the last.
   const parts = [view.accepted, ...stated].map((key) => ({ key, open: sinceAccepted(whole, key, stored) }));
   const { key, open } = parts.reduce((last, each) => (each.open.length < last.open.length ? each : last));
   const takeOvers = takeOversIn(open, history, { ...view, newest });
@@ -75,7 +88,10 @@ export function lineOf(history: History, newest: ListedBackup, view: Viewpoint):
   return { whole, accepted: key, steps };
 }
 
-/** The backups of an origin, after those of the origins that it succeeded. An origin that still makes backups was not succeeded. */
+/**
+ * Returns the backups of an origin, after those of the origins that it has succeeded. Another origin counts as
+ * succeeded only if it made no backup after this origin's first.
+ */
 function lineageOf(
   ordered: readonly ListedBackup[],
   origin: string | undefined,
@@ -101,7 +117,10 @@ function lineageOf(
   ];
 }
 
-/** An acceptance still shows how long an origin has been there when retention has deleted its first backups. */
+/**
+ * Whether a backup is later than an accepted backup of `origin`. The acceptance still shows since when that origin has
+ * existed after retention has deleted its first backups.
+ */
 function followsAccepted(
   { key }: ListedBackup,
   origin: string | undefined,
@@ -110,7 +129,7 @@ function followsAccepted(
   return acceptances.some((each) => each.origin === origin && backupName(each.key) < backupName(key));
 }
 
-/** The take-overs, each by the position of the first backup after it. */
+/** Finds the confirmed take-overs. The map's key is the position of the first backup after each take-over. */
 function takeOversIn(
   open: readonly ListedBackup[],
   { backups, restores }: History,
@@ -136,12 +155,12 @@ function takeOversIn(
     const clusterId = restore.clusterId ?? confirmedBy(next, restore, restored);
     if (clusterId !== undefined) found.set(at, { key, restored, clusterId });
   }
-  // What came before the accepted backup no longer matters.
+  // A take-over before the first compared backup no longer matters.
   found.delete(0);
   return found;
 }
 
-/** The confirmed restores that did not take over, by the position of the first backup after each. */
+/** Finds the confirmed restores that did not take over, by the position of the first backup after each restore. */
 function otherRestoresIn(
   open: readonly ListedBackup[],
   { backups, restores }: History,
@@ -163,7 +182,10 @@ function otherRestoresIn(
   return found;
 }
 
-/** Whether the first backup after a restore may be of the servers that received it. A clone's may come first. */
+/**
+ * Whether the first backup after a restore may come from the servers that received the restore. It need not, because a
+ * clone may have backed up first.
+ */
 function isOfRestoredServers(
   next: ListedBackup,
   restore: Restore,
@@ -175,7 +197,10 @@ function isOfRestoredServers(
   return next.origin === restore.origin && !wasTest(restore, next, addresses);
 }
 
-/** Whether a backup is not of the server that a restore was sent to, and its members have not changed since, so that they cannot have replaced it. */
+/**
+ * Whether a backup certainly does not come from the server that a restore was sent to. The backup has neither that
+ * member nor its address, and the backup's members have not changed since, so they cannot have replaced that server.
+ */
 function lacksTarget(next: ListedBackup, { target, servers = [] }: Restore): boolean {
   if (target?.raftAddress === undefined || isOfOperator(next)) return false;
   const { membersIndex = Infinity } = next.raft;
@@ -187,8 +212,8 @@ function lacksTarget(next: ListedBackup, { target, servers = [] }: Restore): boo
 }
 
 /**
- * The cluster ID after a take-over that its run could not wait for, as when people have to unseal. The next backup confirms it if its
- * servers have traded their own ID for that of the restored backup.
+ * Returns the cluster ID after a take-over, if the next backup confirms it: the servers have exchanged their own ID for
+ * that of the restored backup. This is for a run that could not wait for the result, as when people have to unseal.
  */
 function confirmedBy(
   { cluster: { id } }: ListedBackup,
@@ -199,7 +224,10 @@ function confirmedBy(
   return hasChanged && (restored?.cluster.id ?? id) === id ? id : undefined;
 }
 
-/** Without a record, only a cluster ID that returns shows whose data was restored. */
+/**
+ * Returns the take-over that a pre-restore backup of 0.1.0 implies. That release leaves no record, so only an earlier
+ * cluster ID that returns shows whose data was restored.
+ */
 function impliedTakeOver(open: readonly ListedBackup[], at: number): TakeOver {
   const ids = open
     .slice(0, at)
@@ -209,7 +237,10 @@ function impliedTakeOver(open: readonly ListedBackup[], at: number): TakeOver {
   return ids.includes(id) && ids.at(-1) !== id ? { clusterId: id } : {};
 }
 
-/** Whether a take-over may have restored a backup from before the one with this key. That of a file may be of any time. */
+/**
+ * Whether a take-over may have restored a backup that is older than the key `limit`. The result is true for a snapshot
+ * file whose name has no date, since it may be of any time.
+ */
 export function restoresBefore({ key = '', restored }: TakeOver, limit: string): boolean {
   return (
     (restored === undefined && !/\d/.test(posix.basename(key).charAt(0))) ||
@@ -217,10 +248,13 @@ export function restoresBefore({ key = '', restored }: TakeOver, limit: string):
   );
 }
 
-/** A key that sorts right after a backup's. */
+/** Returns a key that sorts right after the key of a backup. */
 export const after = (key: string): string => `${key}~`;
 
-/** The steps from the last take-over on. Nothing before it says who the cluster is. */
+/**
+ * Returns the compared backups from the last confirmed take-over on. Earlier backups no longer show which servers are
+ * the cluster.
+ */
 export function sinceTakeOver(steps: readonly Step[]): readonly Step[] {
   return steps.slice(
     Math.max(
@@ -230,7 +264,7 @@ export function sinceTakeOver(steps: readonly Step[]): readonly Step[] {
   );
 }
 
-/** The backup that the setting `acceptedBackup` names, if the store does not know yet that it is accepted. */
+/** Returns the backup that the setting `acceptedBackup` names, if the store has no record of that acceptance yet. */
 export function newlyAccepted({ backups, acceptances }: History, accepted = ''): ListedBackup | undefined {
   const isNamed = ({ key }: { readonly key: string }): boolean => backupName(key) === backupName(accepted);
   return acceptances.some(isNamed) ? undefined : backups.find(isNamed);

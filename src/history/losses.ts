@@ -1,4 +1,7 @@
-/** What breaks have lost, in words. Whatever offers to accept a backup lists all of it: consent covers only what was shown. */
+/**
+ * Describes in words what breaks have lost. Every offer to accept a backup lists all losses, because a person can only
+ * consent to what was shown.
+ */
 import type { LossList, ReportedLoss } from '../api/losses.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import { describeEngine, type EngineKind } from '../archive/engine-kinds.ts';
@@ -6,7 +9,10 @@ import type { ListedBackup } from './backup.ts';
 import type { Break } from './history.ts';
 import { isAlarm } from './kept-losses.ts';
 
-/** The first break of each engine, and of each other thing that is lacking. An engine can be lost in several steps. */
+/**
+ * Returns the earliest break of each engine, and of each other thing that is lost. An engine can have several breaks if
+ * it lost its data in stages.
+ */
 export function oncePerEngine(breaks: readonly Break[]): Break[] {
   return groupByEngine(breaks).flatMap((group) => group.slice(0, 1));
 }
@@ -16,7 +22,7 @@ function groupByEngine(breaks: readonly Break[]): Break[][] {
   return [...groups.values()].map((group) => group.toSorted((a, b) => (a.lastGood < b.lastGood ? -1 : 1)));
 }
 
-/** One loss for each engine, and for each break of the whole cluster. */
+/** Lists the losses for a report: one for each engine, and one for each break of the whole cluster. */
 export function listLosses(breaks: readonly Break[], newest: Pick<ListedBackup, 'key'>): ReportedLoss[] {
   return groupByEngine(breaks).flatMap(([first, ...later]) => {
     if (first === undefined) return [];
@@ -33,7 +39,7 @@ export function listLosses(breaks: readonly Break[], newest: Pick<ListedBackup, 
   });
 }
 
-/** The losses that `keepLostFor` covers; undefined if there are none. */
+/** Lists the losses that `keepLostFor` covers, or returns undefined if there are none. */
 export function listKeptLosses(
   breaks: readonly Break[],
   newest: Pick<ListedBackup, 'key'>,
@@ -45,10 +51,10 @@ export function listKeptLosses(
   return losses.length === 0 ? undefined : { losses };
 }
 
-/** What a count of an engine is about. */
+/** The things that are counted in a secrets engine. */
 export type Measure = 'secrets' | 'versions' | 'entries';
 
-/** An engine before and after a loss. */
+/** One count of a secrets engine before and after a loss. */
 export interface EngineLoss {
   readonly id: string;
   readonly kind: EngineKind | undefined;
@@ -57,7 +63,10 @@ export interface EngineLoss {
   readonly left: number;
 }
 
-/** `the KV 2 engine with 10 secrets (UUID eb33d05a)`, or `7 of the 10 secrets of the KV 2 engine (UUID eb33d05a)`. */
+/**
+ * Describes the loss of an engine as a noun phrase: `the KV 2 engine with 10 secrets (UUID eb33d05a)`, or `7 of the 10
+ * secrets of the KV 2 engine (UUID eb33d05a)`.
+ */
 export function describeLostEngine({ id, kind, measure, had, left }: EngineLoss): string {
   const { name, unit } = describeEngine(kind);
   const size = counted(had, measure === 'entries' ? unit : measure);

@@ -1,22 +1,27 @@
-/** Which of two backups is the later one. Clocks, the Raft log and the store can each be wrong about it. */
+/**
+ * Decides which of two backups is the later one. The executor's clock, the Raft log and the store's clock can each be
+ * wrong about that.
+ */
 import { byKey } from '../base/paths.ts';
 import { acceptedName, backupName, isAccepted, type AcceptedIn } from './acceptance.ts';
 import { isOtherLog } from './raft-log.ts';
 import { parseObjectKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 
-/** When the store received each snapshot, by its own clock. */
+/** The time at which the store received each snapshot, by the store's clock. */
 export type StoredTimes = ReadonlyMap<string, Date>;
 
 /**
- * Backups in the order in which they were made. Their own dates decide, unless both the Raft log and the store's clock contradict
- * them. None of the three is reliable alone: clocks are wrong, restores reset the log, and copies are stored in any order.
+ * Sorts backups into the order in which they were made. Their own dates decide, unless both the Raft log and the
+ * store's clock contradict the dates. None of the three is reliable alone: clocks can be wrong, a restore resets the
+ * log, and copies are stored in any order.
  */
 export function inOrder<T extends BackupManifest>(manifests: readonly T[], modified?: StoredTimes): T[] {
   const stored = ({ key, finished }: BackupManifest): Date => modified?.get(key) ?? finished;
+  // Whether the store's clock and the Raft log show that the first backup was made after the second.
   const isLater = (one: BackupManifest, other: BackupManifest): boolean => {
     if (one.cluster.id !== other.cluster.id || stored(one) <= stored(other)) return false;
-    // Such a date is no evidence, so the store decides unless the log contradicts it.
+    // A date that is ahead of the store's clock is no evidence, so the store decides unless the log contradicts it.
     if (isAhead(other.started, stored(other)))
       return isOtherLog(one, other) || one.raft.index >= other.raft.index;
     return (
@@ -29,14 +34,15 @@ export function inOrder<T extends BackupManifest>(manifests: readonly T[], modif
   let history: T[] = [];
   let lastStored = 0;
   for (const next of dated) {
-    // Backups of other clusters do not affect the order.
+    // `next` goes before the backups of its cluster that are known to be later. Other clusters do not affect the order.
     const earlier = history.findLastIndex(
       (each) => each.cluster.id === next.cluster.id && !isLater(each, next),
     );
     const later = history.slice(earlier + 1).findIndex((each) => isLater(each, next));
     const at = later < 0 ? history.length : earlier + 1 + later;
     history.splice(at, 0, next);
-    // A backup from before a move of the bucket says nothing of its neighbours, and must not shield one whose clock was behind.
+    // The search above stops at a backup that was moved to this bucket, whose store time says nothing about the order.
+    // A backup whose clock was behind may stand before the moved one, and still belongs after `next`.
     if (lastStored > stored(next).getTime() && isFirstHand(next.finished, stored(next)))
       history = movedAfter(history, at, (each) => isLater(each, next));
     lastStored = Math.max(lastStored, stored(next).getTime());
@@ -44,7 +50,7 @@ export function inOrder<T extends BackupManifest>(manifests: readonly T[], modif
   return history;
 }
 
-/** The list with those of the items before a position that match moved right after it. */
+/** Returns the list with the matching items from before position `at` moved to right after that position. */
 function movedAfter<T>(items: readonly T[], at: number, matches: (item: T) => boolean): T[] {
   const { stay = [], move = [] } = Object.groupBy(items.slice(0, at), (each) =>
     matches(each) ? 'move' : 'stay',
@@ -52,26 +58,31 @@ function movedAfter<T>(items: readonly T[], at: number, matches: (item: T) => bo
   return [...stay, ...items.slice(at, at + 1), ...move, ...items.slice(at + 1)];
 }
 
-/** Whether a store's time is that of a backup. After a move of the bucket it is that of the move. */
+/** Whether a store's time is that of the original upload. After a move of the bucket, it is the time of the move. */
 export function isFirstHand(finished: Date, stored: Date): boolean {
   return stored.getTime() <= finished.getTime() + SKEW;
 }
 
-/** Whether a backup is dated after the store received it, which no move of the bucket explains. */
+/**
+ * Whether a backup is dated after the store received it. Only a wrong clock explains that, not a move of the bucket.
+ */
 function isAhead(started: Date, stored: Date): boolean {
   return started.getTime() > stored.getTime() + SKEW;
 }
 
-/** Milliseconds by which correctly set clocks may differ. */
+/** The amount by which correctly set clocks may differ. */
 export const SKEW = 10 * 60_000;
 
-/** What a person has accepted of a history, which has its oldest backup first. */
+/** Combines an accepted key with the facts that it is checked against. `history` has its oldest backup first. */
 export function acceptanceIn(history: readonly BackupManifest[], accepted: string | undefined): AcceptedIn {
   const clusterIds = [...new Set(history.map(({ cluster }) => cluster.id))];
   return { accepted, newest: history.at(-1)?.key ?? '', clusterIds };
 }
 
-/** The part of a history from the accepted backup on. That backup may have been deleted since. */
+/**
+ * Returns the part of a history from the accepted backup on. If that backup has been deleted since, its key decides
+ * where the part begins. Without a valid acceptance, the result is the whole history.
+ */
 export function sinceAccepted<T extends BackupManifest>(
   history: readonly T[],
   accepted = '',
@@ -80,7 +91,7 @@ export function sinceAccepted<T extends BackupManifest>(
   const at = history.findIndex(({ key }) => backupName(key) === backupName(accepted));
   if (at >= 0) return dropMisdatedOfOtherClusters(history.slice(at), accepted, modified);
   const acceptance = acceptanceIn(history, accepted);
-  // A clock that was behind gives a later backup an earlier key.
+  // A clock that was behind gives a later backup an earlier key, so the store's time must be early enough too.
   const limit = (parseObjectKey(accepted)?.time.getTime() ?? Infinity) + SKEW;
   const isCovered = ({ key, finished }: BackupManifest): boolean =>
     isAccepted(key, acceptance) && (modified?.get(key) ?? finished).getTime() <= limit;
@@ -90,7 +101,10 @@ export function sinceAccepted<T extends BackupManifest>(
     : open;
 }
 
-/** Leaves out the backups of other clusters that were stored before the accepted one, although a clock that was ahead dates them later. */
+/**
+ * Leaves out the backups of other clusters that were stored before the accepted backup, but have a later date because
+ * their clock was ahead.
+ */
 function dropMisdatedOfOtherClusters<T extends BackupManifest>(
   open: readonly T[],
   accepted: string,
@@ -108,10 +122,11 @@ type RaftPosition = BackupManifest['raft'];
 const byLog = (a: RaftPosition, b: RaftPosition): number => a.index - b.index || a.term - b.term;
 
 /**
- * Whether one backup is certainly newer than another: further in the Raft log, and started later.
+ * Whether one backup is certainly newer than another: it is at least as far in the Raft log, and it started later.
  *
- * Neither alone can be trusted. Clocks can be set back, and so is the log of a cluster that was restored from an old
- * snapshot: judged by one of them, the backups made since would be deleted first. If the two disagree, both are kept.
+ * Neither measure can be trusted alone. A clock can be set back, and so is the log of a cluster that is restored from
+ * an old snapshot. By that measure alone, the backups made since would be deleted first. If the two measures disagree,
+ * neither backup surpasses the other, and retention keeps both.
  */
 export function surpasses(one: BackupManifest, other: BackupManifest): boolean {
   return byLog(one.raft, other.raft) >= 0 && byStart(one, other) > 0;
@@ -122,10 +137,13 @@ function byStart(a: BackupManifest, b: BackupManifest): number {
   return a.started.getTime() - b.started.getTime() || byLog(a.raft, b.raft) || byKey;
 }
 
-/** For each backup, how many of the others {@link surpasses} it. It sorts instead of comparing all pairs. */
+/**
+ * Counts for each backup how many others surpass it (see {@link surpasses}). It sorts instead of comparing all pairs.
+ */
 export function countSurpassing(backups: readonly BackupManifest[]): Map<BackupManifest, number> {
   const counts = new Map<BackupManifest, number>();
-  // Positions of the backups that started later, furthest first. Unless the log went back, this only appends.
+  // These are the Raft positions of the backups that started later, furthest first. Unless the log went back, each new
+  // position is appended.
   const later: RaftPosition[] = [];
   for (const backup of backups.toSorted((a, b) => byStart(b, a))) {
     const count = countLeading(later, (position) => byLog(position, backup.raft) >= 0);
@@ -135,7 +153,7 @@ export function countSurpassing(backups: readonly BackupManifest[]): Map<BackupM
   return counts;
 }
 
-/** Binary search: how many items match, in a list that has all matches at its start. */
+/** Counts the matching items by binary search. The list must have all matching items at its start. */
 export function countLeading<T>(items: readonly T[], matches: (item: T) => boolean): number {
   let [low, high] = [0, items.length];
   while (low < high) {

@@ -1,16 +1,21 @@
-/** What snapshots show of the servers that made them. A restore brings the data and the cluster ID along, but not the Raft log. */
+/**
+ * Compares the Raft logs of snapshots, to find out whether the same servers made them. A restore brings the data and
+ * the cluster ID to other servers, but not the Raft log.
+ */
 import type { BackupManifest } from '../archive/manifest.ts';
 
 type Logged = Pick<BackupManifest, 'raft'>;
 
 /**
- * Whether two snapshots cannot come from one Raft log, whichever was made first. No change of one cluster gives that: a term never
- * falls, and a member that joins changes `membersIndex`. Manifests of earlier releases name no members, and are not judged.
+ * Whether two snapshots cannot come from one Raft log, whichever was made first. No change within one cluster looks
+ * like that, because its term never falls, and a member that joins changes `membersIndex`. The result is false for
+ * manifests of earlier releases, which name no members.
  */
 export function isOtherLog(one: Logged, other: Logged): boolean {
   return contradicts(one.raft, other.raft) || contradicts(other.raft, one.raft);
 }
 
+/** Whether `later` is at least as far in the log as `earlier`, but has a lower term or a member that never joined. */
 function contradicts(earlier: Logged['raft'], later: Logged['raft']): boolean {
   const { members, index, term } = earlier;
   if (members === undefined || later.members === undefined || later.index < index) return false;
@@ -18,7 +23,10 @@ function contradicts(earlier: Logged['raft'], later: Logged['raft']): boolean {
   return later.term < term || (hasNewMember && (later.membersIndex ?? Infinity) <= index);
 }
 
-/** Whether two snapshots are known to have no member in common: all servers were replaced, or one is of a clone that has grown. */
+/**
+ * Whether two snapshots are known to have no member in common. Then either all servers were replaced, or one snapshot
+ * comes from a clone whose members have changed since its restore.
+ */
 export function sharesNoMember({ raft: one }: Logged, { raft: other }: Logged): boolean {
   return (
     other.members !== undefined && one.members?.some((member) => other.members?.includes(member)) === false
@@ -30,7 +38,7 @@ export function hasMemberAt({ raft: { members = [] } }: Logged, address: string)
   return members.some((member) => member.endsWith(`@${address}`));
 }
 
-/** Whether a backup can be a later one of the same servers as another. */
+/** Whether `next` can be a later backup of the same servers as `previous`. */
 export function continues(previous: BackupManifest, next: BackupManifest): boolean {
   return (
     previous.cluster.id === next.cluster.id &&

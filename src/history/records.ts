@@ -1,21 +1,27 @@
-/** The objects in a cluster's folder that store restores, acceptances and breaks. Each is written once. */
+/**
+ * The formats of the objects in a cluster's folder that record restores, acceptances and breaks. Each object is written
+ * once, and never changed.
+ */
 import * as z from 'zod';
 import { BREAK_KINDS, type Restore } from './history.ts';
 
 const line = z.string().regex(/^\P{Cc}+$/u);
 const time = z.iso.datetime().transform((text) => new Date(text));
 
-/** `restore-<time>-<random>.started`, written before the snapshot is sent. */
+/** The record `restore-<time>-<random>.started`, which a restore writes before it sends the snapshot. */
 export const startedSchema = z.object({
-  /** Key of the backup, or the path of its file. A copy of an unreadable record has none. */
+  /** The key of the restored backup, or the path of its file. The copy of an unreadable record has none. */
   restored: line.optional(),
   sha256: z.string().optional(),
-  /** The later of the clock and the newest backup's name, so that a clock that is behind does not put it before that backup. */
+  /**
+   * When the restore began: the later of the clock's time and the time in the newest backup's name. So a clock that is
+   * behind does not put the restore before that backup.
+   */
   time,
   origin: z.string().optional(),
-  /** Whether the servers continue the cluster. */
+  /** Whether the restored servers continue the cluster. */
   takesOver: z.boolean().optional(),
-  /** If that was not stated: the name of the pre-restore backup that shows it. */
+  /** See {@link Restore.shownBy}. */
   shownBy: line.optional(),
   /** The addresses that the snapshot is sent to. */
   servers: z.array(line).readonly().optional().catch(undefined),
@@ -24,22 +30,30 @@ export const startedSchema = z.object({
     .object({ clusterId: z.string().optional(), raftAddress: line.optional(), raftIndex: z.int() })
     .optional()
     .catch(undefined),
-  /** Set by `copy`, from the end of the restore or the mark of an earlier release. */
+  /**
+   * `copy` sets this field and the next, from the record of the restore's end or from the mark of an earlier release.
+   */
   clusterId: z.string().optional(),
   addresses: z.array(z.string()).readonly().optional(),
-  /** Set by `copy`. When this store received it then says nothing. */
+  /** Set by `copy`. The time at which this store received the record then says nothing about the restore. */
   copied: z.boolean().optional(),
 });
 
-/** `restore-<time>-<random>.ended`. Without it the restore counts: a server applies a snapshot even if its sender has died. */
+/**
+ * The record `restore-<time>-<random>.ended`, which has the result of a restore. A restore without this record counts
+ * as applied, because a server applies a snapshot even if the sender has died.
+ */
 export const endedSchema = z.object({
   time,
   applied: z.boolean(),
-  /** ID of the cluster afterwards, if the run saw that the old data is gone. */
+  /** The cluster ID after the restore. Set only if the run saw that the old data is gone. */
   clusterId: z.string().optional(),
 });
 
-/** `accepted-<backup>.json`. It outlasts the setting, and the resource that had the annotation. */
+/**
+ * The record `accepted-<backup>.json` of an acceptance. It outlasts the setting, and the resource that had the
+ * annotation.
+ */
 export const acceptedSchema = z.object({ origin: z.string().optional() });
 
 const breakSchema = z.object({
@@ -50,15 +64,15 @@ const breakSchema = z.object({
   isOfLasting: z.boolean().optional(),
 });
 
-/** `<backup>.keep`: the breaks that this backup is the last good one of. */
+/** The mark `<backup>.keep`, which lists the breaks whose lost data that backup still has. */
 export const keepSchema = z.object({ breaks: z.array(breakSchema).min(1) });
 
-/** See {@link startedSchema}. */
+/** The content of a record `.started`. See {@link startedSchema}. */
 export type Started = z.output<typeof startedSchema>;
-/** See {@link endedSchema}. */
+/** The content of a record `.ended`. See {@link endedSchema}. */
 export type Ended = z.output<typeof endedSchema>;
 
-/** A listed object, with its content unless that is unreadable. */
+/** A record or mark that a listing shows. Its `content` is undefined if the object cannot be read. */
 export interface Stored<Content> {
   readonly key: string;
   readonly received: Date;
@@ -66,8 +80,8 @@ export interface Stored<Content> {
 }
 
 /**
- * The restore that two records show; undefined if it has changed nothing.
- * @param named the time in their names
+ * Combines the two records of a restore. Returns undefined if they show that the restore has changed nothing.
+ * @param named the time in the names of the records, which is used if their content cannot be read
  */
 export function restoreIn(
   named: Date,

@@ -1,9 +1,12 @@
+/**
+ * Implements `retention.keep`, which keeps the first backup of each of the last hours, days, weeks, months and years.
+ */
 import { PERIODS, type Period } from '../api/retention.ts';
 
-/** How many periods of each length keep their first backup. */
+/** For each length of period, the number of periods whose first backup is kept. */
 export type Calendar = Readonly<Partial<Record<Period, number | undefined>>>;
 
-/** A backup, with the time that decides its periods in milliseconds since 1970. */
+/** A backup with the time that decides which periods it belongs to, in milliseconds since 1970. */
 export interface Dated {
   readonly key: string;
   readonly time: number;
@@ -13,17 +16,17 @@ export interface Dated {
 export interface FirstOfPeriod {
   readonly key: string;
   readonly period: Period;
-  /** Such as `2026-12-18`, `2026-W51` or `2026`. */
+  /** The name of the period, such as `2026-12-18`, `2026-W51` or `2026`. */
   readonly name: string;
 }
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 
-/** Days since 1970-01-01, which was a Thursday. */
+/** Returns the number of days since 1970-01-01, which was a Thursday. */
 const dayOf = (time: number): number => Math.floor(time / DAY);
 
-/** Numbers the periods in their order, in UTC. */
+/** For each length of period, a function that numbers the periods consecutively, in UTC. */
 const NUMBER_OF: Readonly<Record<Period, (time: number) => number>> = {
   hourly: (time) => Math.floor(time / HOUR),
   daily: dayOf,
@@ -44,9 +47,10 @@ function nameOf(period: Period, time: number): string {
 }
 
 /**
- * The first backup of each of the last periods that have one, longest period first. A period that has not begun keeps its first
- * backup too, but is not counted: a clock that is ahead must not push out real ones.
- * @param backups in the order in which they were made, so that a later one never takes over a period
+ * Returns the first backup of each of the last periods that have a backup, longest period first. A period in the future
+ * keeps its first backup too, but is not counted, so that a clock that is ahead pushes out no real period.
+ * @param backups in the order in which they were made, so that a later backup never becomes the first of a period that
+ *   already has one
  */
 export function firstOfPeriods(backups: readonly Dated[], calendar: Calendar, now: Date): FirstOfPeriod[] {
   return PERIODS.toReversed().flatMap((period) => {

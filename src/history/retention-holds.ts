@@ -1,4 +1,7 @@
-/** What retention keeps beyond its limits: for open breaks, restores, missing snapshots, and servers that may be a clone. */
+/**
+ * The safeguards of retention, which keep backups beyond the limits: for open breaks, for restores, for missing
+ * snapshots, and for servers that may be a clone.
+ */
 import type { ReportedLoss } from '../api/losses.ts';
 import { backupName, isAccepted } from './acceptance.ts';
 import { isOfOperator, isOrdinary, type ListedBackup } from './backup.ts';
@@ -16,21 +19,24 @@ import type { BackupManifest } from '../archive/manifest.ts';
 import { sharesNoMember } from './raft-log.ts';
 import { serverOf, isFromElsewhere } from './addresses.ts';
 
-/** Why retention keeps more than its limits allow: the first open break, or else missing snapshots. */
+/**
+ * The report that retention keeps more than its limits allow. It names the first open break, or else missing snapshots.
+ */
 export interface Hold {
   readonly reason: 'OtherCluster' | 'LogWentBack' | 'EntriesLost' | 'SnapshotsMissing';
   readonly message: string;
-  /** Key of the last backup that has the data; absent if snapshots are missing. */
+  /** The key of the last backup that has the lost data. Absent if that backup is gone, or if snapshots are missing. */
   readonly lastGood?: string;
-  /** The newest backup. Accepting it accepts all earlier losses. */
+  /** The key of the newest backup. Accepting that backup accepts all earlier losses. */
   readonly key: string;
-  /** All that this gives up. */
+  /** All that a person gives up by accepting that backup. */
   readonly losses: ReportedLoss[];
 }
 
 /**
- * The breaks that hold retention.
- * @param doubtful backups whose manifest may be wrong. It must neither hide a break nor be needed to see one.
+ * Returns the open breaks that hold retention.
+ * @param doubtful the keys of backups whose manifest may be wrong. The search runs with and without them, because such
+ *   a manifest must neither hide a break nor be needed to see one.
  */
 export function holdingBreaks(
   history: History,
@@ -51,8 +57,9 @@ export function holdingBreaks(
 }
 
 /**
- * The first of these breaks that needs a person, as reports name it. It lists all: an acceptance also ends those that `keepLostFor` covers.
- * @param further what else an acceptance ends
+ * Returns the hold for the first break that needs a person, or undefined if there is none. The hold lists the losses of
+ * all breaks, because an acceptance also ends those that `keepLostFor` covers.
+ * @param further other losses that an acceptance gives up
  */
 export function holdOf(
   breaks: readonly Break[],
@@ -74,7 +81,10 @@ export function holdOf(
   return { reason, message: message + more, ...(isGone !== true && { lastGood }), key: newest.key, losses };
 }
 
-/** What accepting gives up of servers that may be the cluster's, unless a break says that already. */
+/**
+ * Describes the backups of strangers (see clones.ts) that an acceptance gives up, unless an identity break covers them.
+ * Those servers may be the real cluster.
+ */
 export function lossOfStrangers(kept: ReadonlySet<string>, breaks: readonly Break[]): ReportedLoss[] {
   if (kept.size === 0 || breaks.some(({ kind }) => kind !== 'EntriesLost')) return [];
   return [
@@ -84,7 +94,7 @@ export function lossOfStrangers(kept: ReadonlySet<string>, breaks: readonly Brea
   ];
 }
 
-/** What accepting ends of an earlier cluster with this name, unless a break says that already. */
+/** Describes the data of an earlier cluster with this name that an acceptance gives up, unless a break covers it. */
 export function lossOfPredecessors(
   earlier: readonly ListedBackup[],
   breaks: readonly Break[],
@@ -95,7 +105,8 @@ export function lossOfPredecessors(
 }
 
 /**
- * Keeps the backups that were restored after the last good ordinary one: until the next, no other may have the live data.
+ * Returns the rules that keep the backups which were restored after `good`, the last good eligible backup. Until the
+ * next backup is made, they may be the only ones with the live data.
  * @param among all backups that could be deleted
  */
 export function rulesOfRestores(
@@ -116,9 +127,10 @@ export function rulesOfRestores(
 }
 
 /**
- * Keeps the backups that show a decision, while one from before it is kept. Later runs would otherwise see the break again.
- * @param unwanted keys of the backups that have no other reason
- * @param isThinned whether old backups are kept while those between them are deleted
+ * Returns the rules that keep the backups which show an acceptance or a take-over, for as long as an older backup is
+ * kept. Without them, later runs would find the ended break again.
+ * @param unwanted the keys of the backups that have no other reason to be kept
+ * @param isThinned whether old backups are kept while backups between them are deleted
  */
 export function rulesOfDecisions(
   history: History,
@@ -132,12 +144,13 @@ export function rulesOfDecisions(
     whole.find((each) => isOrdinary(each) && (each.key === witness || !unwanted.has(each.key)))?.key ?? '';
   const start = whole.length - steps.length;
   const first = whole[start]?.key ?? '';
-  // Once the accepted backup is deleted, only its key is left to go by, which a wrong clock or a copy's times contradict.
+  // Once the accepted backup is deleted, only its key shows which backups came before it. So that backup stays if the
+  // keys are out of order, as after a wrong clock or with the times of a copy.
   const isMisdated = start > 0 && whole.some(({ key }, at) => (at < start ? key > first : key < first));
   const isBoundary = (key: string): boolean =>
     (isMisdated && key === first) ||
     ((isThinned || witness !== undefined) && key > oldest && backupName(key) === backupName(accepted));
-  // The restores of earlier releases have no record of their own, and go with their backup.
+  // A restore by an earlier release has no record of its own, and would be forgotten with the backup that shows it.
   const marked = new Set(
     history.restores.flatMap(({ beside, takesOver }) => (takesOver === true ? beside : [])),
   );
@@ -157,9 +170,10 @@ export function rulesOfDecisions(
 }
 
 /**
- * Key of a backup to keep from before the last one of each other origin with this cluster ID, such as a clone. Without it, this origin
- * would look like the successor of that one, and like having lost its data.
- * @param unwanted keys of the backups that have no other reason
+ * Returns the key of a backup that has to stay to show that this origin is older than the last backup of each other
+ * origin with this cluster ID, such as a clone. Without that backup, this origin would look like the successor of the
+ * other one, and would seem to have lost its data. Returns undefined if no such backup exists, or one is kept anyway.
+ * @param unwanted the keys of the backups that have no other reason to be kept
  */
 function witnessOfOrigin(
   { backups }: History,
@@ -176,27 +190,33 @@ function witnessOfOrigin(
   return before.every(({ key }) => unwanted.has(key)) ? before.at(-1)?.key : undefined;
 }
 
-/** A manifest without its snapshot. Deleting a backup leaves one for a moment, and so does a copy by another tool. Anything else is a loss. */
+/**
+ * A manifest without its snapshot. The deletion of a backup leaves one for a moment, and so does a copy by another
+ * tool. Any other cause is the loss of a backup.
+ */
 export interface Leftover {
-  /** Key of the manifest. */
+  /** The key of the manifest. */
   readonly key: string;
-  /** When the store received it. */
+  /** When the store received the manifest. */
   readonly modified: Date;
-  /** Absent if it cannot be read. */
+  /** The content of the manifest. Absent if it cannot be read. */
   readonly manifest?: ListedBackup | undefined;
 }
 
-/** When a leftover counts as abandoned. */
+/** The times that decide whether a leftover counts as abandoned. */
 interface Grace {
   readonly now: Date;
-  /** Milliseconds. */
+  /** The age in milliseconds above which a leftover is abandoned. */
   readonly abandonedAfter: number;
 }
 
 const isAbandoned = ({ modified }: Leftover, { now, abandonedAfter }: Grace): boolean =>
   now.getTime() - modified.getTime() > abandonedAfter;
 
-/** The backups of leftovers whose snapshot should be there: no later backup is accepted, and they are not being copied here. */
+/**
+ * Returns the backups of those leftovers whose snapshot should be in the store. A snapshot is not expected if a later
+ * backup is accepted, or if the backup may still be on its way here as a copy.
+ */
 export function expectedBackups(
   leftovers: readonly Leftover[],
   { whole, accepted }: Line,
@@ -211,8 +231,9 @@ export function expectedBackups(
 }
 
 /**
- * A leftover stays as evidence if its snapshot is missing, and otherwise until it is abandoned.
- * @param missing keys of the snapshots that the rules would keep
+ * Assesses the leftovers. A leftover stays as evidence if its snapshot is reported as missing, and otherwise until it
+ * is abandoned.
+ * @param missing the keys of missing snapshots that the rules would keep
  */
 export function assessLeftovers(
   leftovers: readonly Leftover[],
@@ -229,7 +250,10 @@ export function assessLeftovers(
   });
 }
 
-/** The report of missing snapshots; undefined if there are none. It ends when they are back, or a later backup is accepted. */
+/**
+ * Returns the hold for missing snapshots, or undefined if none is missing. The hold ends when the snapshots are back,
+ * or when a later backup is accepted.
+ */
 export function holdOfMissing(
   missing: readonly string[],
   { key }: ListedBackup,
@@ -249,7 +273,10 @@ export function holdOfMissing(
   };
 }
 
-/** For the safeguards against a clone that has grown since its restore: its snapshots look like those of servers that were replaced. */
+/**
+ * What a run knows for the two safeguards below. They guard against a clone whose snapshots look like those of the
+ * cluster, or like those of servers that were replaced.
+ */
 interface Run {
   /** The addresses of the cluster's servers, as far as this run knows them. */
   readonly addresses?: readonly string[] | undefined;
@@ -257,8 +284,9 @@ interface Run {
 }
 
 /**
- * Keys of the last backups from servers that are not known to be the cluster's, unless a later one is accepted.
- * @param history the backups of one origin, oldest first, up to the verified one
+ * Returns the key of the last backup from each server that is not known to be the cluster's, unless a later backup is
+ * accepted. Only the last {@link MAX_OTHER_SERVERS} such servers count.
+ * @param history the backups of one origin, oldest first, up to the verified backup
  */
 export function lastOfOtherServers(
   history: readonly BackupManifest[],
@@ -277,7 +305,10 @@ export function lastOfOtherServers(
   return new Set(last.slice(-MAX_OTHER_SERVERS).filter((key) => !isAccepted(key, acceptance)));
 }
 
-/** Whether the verified backup has no member in common with the one before it, and is not accepted. Its run deletes nothing. */
+/**
+ * Whether the verified backup has no member in common with the backup before it, and is not accepted. It may come from
+ * a clone, so its run deletes nothing.
+ */
 export function isFirstOfNewServers(
   history: readonly BackupManifest[],
   verified: BackupManifest,

@@ -1,3 +1,4 @@
+/** Applies `maxCount` and `maxAge`, and decides which backups these limits apply to at all. */
 import { isAmbiguousAge } from '../api/ages.ts';
 import { retentionProblem, type RetentionSpec } from '../api/retention.ts';
 import { formatDuration, parseDuration } from '../base/units.ts';
@@ -9,24 +10,29 @@ import { countLeading, countSurpassing, surpasses } from './order.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { isLegacy } from './earlier-releases.ts';
 
-/** Without `maxCount`, `maxAge` and `keep` all backups are kept. A limit of 0 is no limit. */
+/**
+ * The user's retention settings. Without `maxCount`, `maxAge` and `keep`, all backups are kept. A limit of 0 is no
+ * limit.
+ */
 export interface Limits {
   /** How many scheduled and manual backups to keep. */
   readonly maxCount?: number | undefined;
-  /** Milliseconds after which a backup is deleted. */
+  /** The age in milliseconds above which a backup is deleted. */
   readonly maxAge?: number | undefined;
-  /** `maxAge` as it was written, if that may mean months. */
+  /** `maxAge` as the user wrote it. Set only if its minutes may have been meant as months. */
   readonly ambiguousMaxAge?: string | undefined;
-  /** Milliseconds for which no backup is deleted. */
+  /** The age in milliseconds below which no backup is deleted. */
   readonly minAge?: number | undefined;
-  /** Milliseconds for which a loss within single engines keeps its last good backup, in place of an alarm. */
+  /**
+   * The milliseconds for which a loss within single engines keeps its last good backup, instead of raising an alarm.
+   */
   readonly keepLostFor?: number | undefined;
   readonly keep?: Calendar | undefined;
-  /** Keys of backups that are never deleted. */
+  /** The keys or short IDs of backups that are never deleted. */
   readonly pinned?: readonly string[] | undefined;
 }
 
-/** The limits in a `retention` block. One that cannot be meant has none. */
+/** Parses the limits in a `retention` block. An invalid block gives no limits, so that nothing is deleted. */
 export function limitsOf(retention: RetentionSpec): Limits {
   if (retentionProblem(retention) !== undefined) return {};
   const { maxAge, minAge, keepLostFor = '0s', ...others } = retention;
@@ -40,13 +46,16 @@ export function limitsOf(retention: RetentionSpec): Limits {
   };
 }
 
-/** An ambiguous `maxAge`, and the backup which shows that months were meant. */
+/** An ambiguous `maxAge`, with the key of the backup which shows that months were meant. */
 export interface AgeInMonths {
   readonly maxAge: string;
   readonly key: string;
 }
 
-/** Looks for a backup of ten times an ambiguous `maxAge`: a limit of minutes would have deleted it long ago. */
+/**
+ * Looks for a backup that is at least ten times as old as an ambiguous `maxAge`. A limit of minutes would have deleted
+ * that backup long ago, so the user probably meant months.
+ */
 export function findAgeInMonths(
   { maxAge = 0, ambiguousMaxAge }: Limits,
   keys: readonly string[],
@@ -58,31 +67,43 @@ export function findAgeInMonths(
   return key === undefined ? undefined : { maxAge: ambiguousMaxAge, key };
 }
 
-/** A backup that the limits apply to. An archived or damaged one has no manifest. */
+/** A backup that the limits apply to. An archived or damaged backup has no `manifest` here. */
 export interface Candidate {
   readonly key: string;
   readonly kind: BackupKind;
   readonly started: Date;
   readonly manifest?: ListedBackup;
-  /** Whether it is a pre-restore backup that may be the only copy of replaced data. Only `maxAge` deletes it. */
+  /**
+   * Whether this is a pre-restore backup that may be the only copy of replaced data. Only `maxAge` deletes such a
+   * backup.
+   */
   readonly mayBeOnlyCopy: boolean;
 }
 
-/** How many pre-upgrade backups are kept, and how many pre-restore ones that are no longer needed, unless `maxAge` is the only limit. */
+/**
+ * How many pre-upgrade backups are kept, and how many pre-restore backups that cannot be the only copy of their data.
+ * This limit does not apply if `maxAge` is the only limit.
+ */
 const KEPT_BEFORE_CHANGES = 3;
 
-/** Whether backups are deleted at all. */
+/** Whether the settings allow any backup to be deleted. */
 export function hasLimit(limits: Limits): boolean {
   const { maxCount = 0, maxAge = 0 } = limits;
   return maxCount > 0 || maxAge > 0 || isCalendarOnly(limits);
 }
 
-/** Whether only the newest backup and the first of each period are kept. An explicit `maxCount: 0` still keeps all. */
+/**
+ * Whether the calendar is the only limit, so that just the newest backup and the first of each period are kept. An
+ * explicit `maxCount: 0` still keeps all backups.
+ */
 export function isCalendarOnly({ maxCount, maxAge, keep }: Limits): boolean {
   return keep !== undefined && maxCount === undefined && maxAge === undefined;
 }
 
-/** Applies the limits to each kind by itself: many upgrades must not displace scheduled backups, nor the reverse. */
+/**
+ * Applies the limits to each kind of backup separately, so that many upgrades do not displace scheduled backups, nor
+ * the reverse.
+ */
 export function applyLimits(candidates: readonly Candidate[], limits: Limits, now: Date): Assessment[] {
   if (!hasLimit(limits)) return candidates.map(({ key }) => ({ key, reasons: ['NoLimit'] }));
   const groups = Map.groupBy(candidates, groupOf);
@@ -124,14 +145,17 @@ function assessGroup(
   });
 }
 
-/** @param count how many backups displace it */
+/**
+ * Describes the limit that a backup exceeds, or returns undefined if it is within the limits.
+ * @param count how many backups displace it
+ */
 function exceededLimit(
   { kind, started, mayBeOnlyCopy }: Candidate,
   count: number,
   { maxCount = 0, maxAge = 0 }: Limits,
   now: Date,
 ): string | undefined {
-  // A user who sets only an age expects every backup to reach it.
+  // No count applies if only `maxAge` is set, because the user then expects every backup to reach that age.
   const isCounted = maxCount > 0 || maxAge === 0;
   const limit = kind.startsWith('pre-') && isCounted ? KEPT_BEFORE_CHANGES : maxCount || Infinity;
   if (count >= limit && !mayBeOnlyCopy) return `${count} backups are newer, and the limit is ${limit}`;
@@ -139,13 +163,16 @@ function exceededLimit(
   return isOld ? `is older than ${formatDuration(maxAge)}` : undefined;
 }
 
-/** Archived backups are judged by the time in their keys. They cannot be checked, so they displace no readable one. */
+/**
+ * Whether one backup counts as newer than another for the limits. Archived and damaged backups are compared by their
+ * start times alone. They cannot be checked, so they displace no readable backup.
+ */
 function displaces(one: Candidate, other: Candidate): boolean {
   if (other.manifest === undefined) return one.started > other.started;
   return one.manifest !== undefined && surpasses(one.manifest, other.manifest);
 }
 
-/** For each candidate, how many of the others {@link displaces} it. */
+/** Counts for each backup how many others displace it. See {@link displaces}. */
 function countDisplacing(group: readonly Candidate[]): Map<Candidate, number> {
   const surpassing = countSurpassing(group.flatMap(({ manifest }) => manifest ?? []));
   const starts = group.map(({ started }) => started.getTime()).sort((a, b) => b - a);
@@ -158,7 +185,7 @@ function countDisplacing(group: readonly Candidate[]): Map<Candidate, number> {
   );
 }
 
-/** What the calendar, `minAge` and pins need to know of a backup. */
+/** The facts about a backup that the calendar, `minAge` and pins need. */
 export interface Timed {
   readonly key: string;
   readonly kind: BackupKind;
@@ -166,10 +193,10 @@ export interface Timed {
   readonly finished: Date;
 }
 
-/** What decides whether the limits apply to a backup. */
+/** The facts that decide whether the limits apply to a backup. */
 export interface Scope {
   readonly verified: BackupManifest;
-  /** The backups of its origin, oldest first, up to itself. */
+  /** The backups with the origin of the verified backup, oldest first, up to and including that backup. */
   readonly history: readonly BackupManifest[];
   readonly manifests: readonly ListedBackup[];
   readonly archived: readonly { readonly key: string }[];
@@ -179,11 +206,14 @@ export interface Scope {
 
 type Found = Omit<Candidate, 'mayBeOnlyCopy'>;
 
-/** Separates the backups that the limits apply to, which are the older ones of the verified one's cluster, from all others. */
+/**
+ * Separates the backups that the limits apply to from those that are exempt. The limits apply to the verified backup,
+ * and to older backups with its cluster ID and origin.
+ */
 export function splitByScope(scope: Scope): {
   readonly candidates: Candidate[];
   readonly exempt: Assessment[];
-  /** The backups of the cluster in the order in which they were made, whatever their dates. */
+  /** The backups of the cluster in the order in which they were made, even where their dates disagree. */
   readonly timeline: Timed[];
 } {
   const { verified, history, manifests, archived } = scope;
@@ -197,7 +227,8 @@ export function splitByScope(scope: Scope): {
     else if (older.has(key)) candidates.push(candidateOf(manifest, scope));
     else exempt.push({ key, reasons: ['AfterVerified'] });
   }
-  // A key does not name the origin, so it is not enough where two origins share a cluster ID.
+  // Only the key of an archived backup is known. It does not name the origin, so the backup is exempt if two origins
+  // share the cluster ID.
   const { id } = verified.cluster;
   const isShared = manifests.some(({ cluster, origin }) => cluster.id === id && origin !== verified.origin);
   for (const { key } of archived) {
@@ -208,20 +239,26 @@ export function splitByScope(scope: Scope): {
   return { candidates: candidates.map(markOnlyCopy), exempt, timeline: timelineOf(candidates, scope) };
 }
 
-/** A damaged backup is judged like an archived one: by its date, and it displaces no readable one. */
+/**
+ * Prepares a backup for the limits. A damaged backup loses its manifest here, so it is treated like an archived one: it
+ * is compared by its date, and displaces no readable backup.
+ */
 function candidateOf(manifest: ListedBackup, { damaged }: Scope): Found {
   const { key, kind, started } = manifest;
   return { key, kind, started, ...(damaged?.has(key) !== true && { manifest }) };
 }
 
-/** Archived backups have only the time in their keys, which places them among the others. */
+/**
+ * Returns the cluster's backups in the order in which they were made. Archived ones are placed by the time in their
+ * keys.
+ */
 function timelineOf(candidates: readonly Found[], scope: Scope): Timed[] {
   const timeline: Timed[] = scope.history.filter((each) => exemptionOf(each, scope) === undefined);
   const archived = candidates.filter(
     ({ key, manifest }) => manifest === undefined && !scope.damaged?.has(key),
   );
   for (const { key, kind, started } of archived) {
-    // The verified backup is later, so there is always a place.
+    // The verified backup is later than every archived one here, so the search always finds a position.
     const at = timeline.findIndex((each) => each.started > started);
     timeline.splice(at, 0, { key, kind, started, finished: started });
   }
@@ -229,8 +266,9 @@ function timelineOf(candidates: readonly Found[], scope: Scope): Timed[] {
 }
 
 /**
- * Nothing in the bucket shows reliably which pre-restore backup has data that no other has: records can be missing, and data is written
- * between two restores. So each counts as the only copy. Those of 0.1.0 keep the limit that they were made under.
+ * Sets `mayBeOnlyCopy` on pre-restore backups. Nothing in the bucket shows reliably which of them has data that no
+ * other backup has: records can be missing, and data can be written between two restores. So each counts as the only
+ * copy, except those of 0.1.0, which keep the limit that they were made under.
  */
 function markOnlyCopy(found: Found): Candidate {
   const { kind, manifest } = found;
@@ -242,7 +280,11 @@ function markOnlyCopy(found: Found): Candidate {
 
 const ADVICE = '. Delete it manually if it is no longer needed';
 
-/** A cluster that was rebuilt under its old name, or restored elsewhere, must not delete the other one's backups. */
+/**
+ * Returns the assessment of a backup that is exempt from the limits, or undefined if it is not exempt. Backups of
+ * another cluster ID or origin are exempt, because a cluster that was rebuilt under its old name, or restored
+ * elsewhere, must not delete the other cluster's backups. So are backups that have failed a check.
+ */
 function exemptionOf(
   { key, cluster, origin }: BackupManifest,
   { verified, failedChecks }: Scope,
@@ -256,7 +298,7 @@ function exemptionOf(
     : { key, reasons: ['FailedCheck'], details: { FailedCheck: `: ${problem}` } };
 }
 
-/** An archived backup, if its key shows that it is an older one of the verified one's cluster. */
+/** Prepares an archived backup for the limits, if its key shows that it is an older backup of the verified cluster. */
 function archivedCandidate(key: string, { cluster, started }: BackupManifest): Found | undefined {
   const parts = parseObjectKey(key);
   if (parts === undefined || !cluster.id.startsWith(parts.clusterId) || parts.time >= started)

@@ -1,6 +1,10 @@
+/** The reasons for which retention keeps a backup, and their wording for people. */
 import type { Period } from '../api/retention.ts';
 
-/** Every reason to keep a backup, with the text that follows its key in messages. The names are in the JSON of `prune`. */
+/**
+ * Every reason to keep a backup, with the text that follows the backup's key in messages. The names of the reasons are
+ * printed in the JSON of `prune`, so they must not change.
+ */
 const KEEP_REASONS = {
   NoneVerified: 'no backup was verified in this run',
   OtherCluster: 'belongs to another cluster that had this name',
@@ -41,10 +45,10 @@ const KEEP_REASONS = {
 /** A reason to keep a backup. */
 export type KeepReason = keyof typeof KEEP_REASONS;
 
-/** A reason, and whether it applies to a key. */
+/** A reason to keep backups, with a function that says whether it applies to the backup with a given key. */
 export type Rule = readonly [KeepReason, (key: string) => boolean];
 
-/** The reason for the first backup of each period. */
+/** For each length of period, the reason that keeps the first backup of such a period. */
 export const PERIOD_REASONS = {
   hourly: 'Hourly',
   daily: 'Daily',
@@ -53,19 +57,19 @@ export const PERIOD_REASONS = {
   yearly: 'Yearly',
 } as const satisfies Record<Period, KeepReason>;
 
-/** A backup, or a manifest without its snapshot, with all reasons to keep it. Without any, it is deleted. */
+/** A backup, or a manifest without its snapshot, with all reasons to keep it. It is deleted if there is no reason. */
 export interface Assessment {
   readonly key: string;
   readonly reasons: readonly KeepReason[];
-  /** What follows the text of a reason. */
+  /** For each reason, the words that follow its text, such as the name of a period. */
   readonly details?: Readonly<Partial<Record<KeepReason, string>>>;
-  /** The limit that it exceeds, for people. */
+  /** The limit that the backup exceeds, as a phrase for people. */
   readonly exceeds?: string;
-  /** Key of a newer backup that displaces it. */
+  /** The key of a newer backup that displaces this one. */
   readonly newer?: string;
 }
 
-/** Why a backup is kept or deleted, for people: the limit that it exceeds, and the first reason to keep it. */
+/** Explains to people why a backup is kept or deleted: the limit that it exceeds, and the first reason to keep it. */
 export function explain({ reasons: [first], details = {}, exceeds }: Assessment): string {
   const kept = first && KEEP_REASONS[first] + (details[first] ?? '');
   return [exceeds, kept].filter(Boolean).join(', but ');
@@ -73,19 +77,19 @@ export function explain({ reasons: [first], details = {}, exceeds }: Assessment)
 
 const OF_PERIODS: ReadonlySet<KeepReason> = new Set(Object.values(PERIOD_REASONS));
 
-/** The names of the periods that a backup is the first of, longest first. */
+/** Returns the names of the periods that a backup is the first of, longest first. */
 export function periodsOf({ details = {} }: Assessment): string[] {
   return [...OF_PERIODS].reverse().flatMap((reason) => details[reason]?.trim() ?? []);
 }
 
-/** All reasons of a kept backup in few words, for a table: `within limits`, `first of 2026 and 2026-01`. */
+/** Returns short labels for all reasons of a kept backup, for a table: `within limits`, `first of 2026 and 2026-01`. */
 export function labelsOf(kept: {
   readonly key: string;
   readonly reasons: readonly KeepReason[];
   readonly periods?: readonly string[];
 }): string[] {
   const { key, reasons, periods = [] } = kept;
-  // A listing has verified nothing.
+  // A listing verifies nothing, so `Verified` is left out, or shown as "newest" if it is the only reason.
   const others = reasons.filter(
     (reason) => !OF_PERIODS.has(reason) && (reason !== 'Verified' || reasons.length === 1),
   );

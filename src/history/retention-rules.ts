@@ -1,3 +1,4 @@
+/** Applies the settings that keep backups in addition to the limits: `pinned`, the calendar `keep`, and `minAge`. */
 import { formatDuration } from '../base/units.ts';
 import { backupName } from './acceptance.ts';
 import { SKEW, type StoredTimes } from './order.ts';
@@ -6,31 +7,36 @@ import type { Limits, Timed } from './retention-limits.ts';
 import { PERIOD_REASONS, type Assessment, type KeepReason } from './retention-reasons.ts';
 import { isShortId, shortId } from '../archive/short-id.ts';
 
-/** The backups of one cluster, and the clocks. */
+/** The backups of one cluster, with the store's times for them and the current time. */
 export interface Timeline {
-  /** In the order in which they were made. */
+  /** The backups in the order in which they were made. */
   readonly backups: readonly Timed[];
-  /** Keys of those that are damaged. */
+  /** The keys of the backups that are marked as damaged. */
   readonly damaged?: ReadonlySet<string> | undefined;
   readonly modified?: StoredTimes | undefined;
   readonly received?: StoredTimes | undefined;
   readonly now: Date;
 }
 
-/** Whether a pin names a backup. The path prefix differs in a copy, so it does not count. An ID that fits two backups pins both. */
+/**
+ * Whether a pin names a backup. The path prefix is ignored, because it differs in a copy. A short ID that fits two
+ * backups pins both.
+ */
 function isPinOf(pin: string, key: string): boolean {
   return isShortId(pin) ? shortId(key) === pin : `/${key}`.endsWith(`/${backupName(pin)}`);
 }
 
 /**
- * The pins that name none of the keys.
- * @param keys of all snapshots: a pin of an unusable one is no typo
+ * Returns the pins that name none of the keys.
+ * @param keys the keys of all snapshots, including unusable ones, since a pin of such a snapshot is no typo
  */
 export function unmatchedPins(pinned: readonly string[], keys: readonly string[]): string[] {
   return pinned.filter((pin) => !keys.some((key) => isPinOf(pin, key)));
 }
 
-/** Adds the reasons of `pinned`, `keep` and `minAge`. They only keep more. */
+/**
+ * Adds the reasons from `pinned`, `keep` and `minAge`. These settings never cause a deletion here; they only keep more.
+ */
 export function applyRules(
   assessed: readonly Assessment[],
   limits: Limits,
@@ -59,24 +65,26 @@ export function applyRules(
 }
 
 /**
- * The periods that each backup is the first of, by its own date and by the store's clock. Either can be wrong: clocks jump, and a
- * bucket that was moved has the times of the move. Where they disagree, both backups are kept.
+ * Finds the periods that each backup is the first of, both by its own date and by the store's clock. Either can be
+ * wrong: clocks jump, and a bucket that was moved has the times of the move. Where the two disagree about the first
+ * backup of a period, both backups are kept.
  */
 function periodsByKey({ keep }: Limits, timeline: Timeline): Map<string, Map<KeepReason, string>> {
   const found = new Map<string, Map<KeepReason, string>>();
   if (keep === undefined) return found;
   const { damaged = new Set(), now } = timeline;
-  // The others have a limit of their own, and one from before a restore may be of other servers.
+  // Pre-upgrade and pre-restore backups fill no period. They have their own limit, and a pre-restore backup may come
+  // from other servers.
   const backups = timeline.backups.filter(({ kind }) => !kind.startsWith('pre-'));
   const byDate = backups.map(({ key, started }) => ({ key, time: started.getTime() }));
   const arrival = ({ key }: Dated): number => timeline.received?.get(key)?.getTime() ?? 0;
   const views = [
     byDate,
-    // A manifest can claim any time, so the backup that arrived first keeps its period too.
+    // A manifest can claim any time, so the backup of a period that reached the store first is kept too.
     byDate.toSorted((a, b) => arrival(a) - arrival(b)),
     backups.map((backup) => ({ key: backup.key, time: timeByStore(backup, timeline) })),
   ];
-  // A damaged backup keeps its period, since it may be repaired, and the next one gets it too.
+  // A damaged backup keeps its period, since it may be repaired. The next backup of that period is kept too.
   if (damaged.size > 0) views.push(...views.map((view) => view.filter(({ key }) => !damaged.has(key))));
   for (const { key, period, name } of views.flatMap((view) => firstOfPeriods(view, keep, now))) {
     const periods = found.get(key) ?? new Map<KeepReason, string>();
@@ -85,7 +93,7 @@ function periodsByKey({ keep }: Limits, timeline: Timeline): Map<string, Map<Kee
   return found;
 }
 
-/** When a backup started, unless the store's clock contradicts that. */
+/** Returns when a backup started, or the store's time if the store's clock contradicts the backup's own dates. */
 function timeByStore({ key, started, finished }: Timed, { modified }: Timeline): number {
   const stored = (modified?.get(key) ?? started).getTime();
   const isLate = stored > finished.getTime() + SKEW;

@@ -1,3 +1,10 @@
+/**
+ * Plans retention. Each backup collects reasons to be kept, and a backup without any reason is deleted. The reasons
+ * come from three places, in this order:
+ * - retention-limits.ts applies `maxCount` and `maxAge`.
+ * - retention-rules.ts adds the calendar, `minAge` and pins.
+ * - retention-holds.ts adds the safeguards for breaks, restores and possible clones.
+ */
 import type { LossList } from '../api/losses.ts';
 import { byKey } from '../base/paths.ts';
 import { manifestKey } from '../archive/keys.ts';
@@ -36,36 +43,44 @@ import {
 import { explain, periodsOf, type Assessment, type KeepReason, type Rule } from './retention-reasons.ts';
 import { applyRules, unmatchedPins } from './retention-rules.ts';
 
-/** Which backups are deleted. */
+/** The settings that decide which backups are deleted. */
 export interface RetentionPolicy extends Limits {
-  /** Milliseconds after which something unfinished counts as abandoned. */
+  /**
+   * The milliseconds after which something unfinished, such as a manifest without its snapshot, counts as abandoned.
+   */
   readonly abandonedAfter: number;
 }
 
-/** The backups of a cluster that exist. */
+/** The input of a plan: what the store has of one cluster, and what the current run knows about it. */
 export interface StoredBackups {
-  /** The backup that this run has verified. Only older ones of its cluster and origin are deleted. */
+  /** The backup that this run has verified. Only older backups with its cluster ID and origin can be deleted. */
   readonly verified: BackupManifest | undefined;
   readonly manifests: readonly ListedBackup[];
-  /** Backups that failed a check in this run, with the cause. They are kept, and displace no other. */
+  /**
+   * The keys of backups that failed a check in this run, with the cause. They are kept, and displace no other backup.
+   */
   readonly failedChecks?: ReadonlyMap<string, string>;
-  /** Keys of the manifests whose snapshot is marked as damaged. The limits apply to them, but they displace no other. */
+  /** The keys of backups that are marked as damaged. The limits apply to them, but they displace no readable backup. */
   readonly damaged?: ReadonlySet<string>;
-  /** Backups whose manifest is in an archive tier. */
+  /** The backups whose manifest is in an archive tier, and so cannot be read. */
   readonly archived?: readonly { readonly key: string }[];
   readonly past: Past;
-  /** When the store received each snapshot. For a copy, when the first store did. */
+  /** When the store received each snapshot. For a copy, this is when the first store received it. */
   readonly modified?: StoredTimes | undefined;
+  /** The manifests whose snapshot is not in the store. */
   readonly withoutObject: readonly Leftover[];
-  /** Key of a backup that a person has accepted. Losses up to it do not count. */
+  /** The key of a backup that a person has accepted. Losses up to that backup do not count. */
   readonly accepted?: string | undefined;
-  /** When the store received each snapshot, by the listing alone. In `modified`, the manifest of a copy gives the time of the first store. */
+  /**
+   * When this store received each snapshot, by the listing alone. Unlike `modified`, it ignores the time of the first
+   * store that the manifest of a copy gives.
+   */
   readonly received?: StoredTimes | undefined;
   /** The addresses of the cluster's servers, as far as this run knows them. */
   readonly addresses?: readonly string[] | undefined;
 }
 
-/** What happens to one backup, or to a manifest without its snapshot. `because` follows its key in messages. */
+/** The decision about one backup, or about a manifest without its snapshot. Messages print `because` after the key. */
 export interface Decision {
   readonly key: string;
   readonly because: string;
@@ -73,31 +88,34 @@ export interface Decision {
 
 /** A {@link Decision} to keep. */
 export interface Kept extends Decision {
-  /** Never empty. `because` describes the first. */
+  /** All reasons to keep the backup; there is at least one. `because` describes the first. */
   readonly reasons: readonly KeepReason[];
-  /** The periods that it is the first backup of, longest first: `2026`, `2026-01`, `2026-W01`, `2026-01-01`. */
+  /** The periods whose first backup this is, longest first: `2026`, `2026-01`, `2026-W01`, `2026-01-01`. */
   readonly periods?: readonly string[];
 }
 
 /** A {@link Decision} to delete. */
 export interface Deletion extends Decision {
-  /** Key of a newer backup that is kept: if that is gone, this one must be kept. Absent for a manifest without its snapshot. */
+  /**
+   * The key of a kept backup that displaces this one. If that backup is gone by the time of the deletion, this one must
+   * stay. Absent for a manifest without its snapshot.
+   */
   readonly newer?: string;
 }
 
-/** What a run of retention does. */
+/** What a run of retention keeps, deletes and reports. */
 export interface RetentionPlan {
-  /** Why more is kept than the limits allow. */
+  /** The hold, which says why more backups are kept than the limits allow. */
   readonly held?: Hold;
   /** The losses that `keepLostFor` covers. */
   readonly keptLosses?: LossList;
-  /** All breaks that keep backups. */
+  /** All open breaks that keep backups. */
   readonly breaks?: readonly Break[];
   /** Whether the hold keeps all backups, and not just those in `withLostData`. */
   readonly holdsAll?: boolean;
-  /** Keys of the backups that have data which newer ones lack. */
+  /** The keys of the backups that have data which newer backups lack. */
   readonly withLostData?: readonly string[];
-  /** The pins that name no backup. Nothing is deleted then: the intended backup may be any of them. */
+  /** The pins that name no backup. Nothing is deleted then, because any backup may be the one that was meant. */
   readonly missingPins?: readonly string[];
   /** Set if `maxAge` was probably meant as months. Nothing is deleted then. */
   readonly ageInMonths?: AgeInMonths | undefined;
@@ -105,7 +123,7 @@ export interface RetentionPlan {
   readonly delete: readonly Deletion[];
 }
 
-/** Gives each backup its reasons to be kept. One that has none is deleted. */
+/** Gives each backup its reasons to be kept, and plans the deletion of those that have none. */
 export function planRetention(stored: StoredBackups, policy: RetentionPolicy, now: Date): RetentionPlan {
   const { verified, manifests, archived = [], withoutObject, modified } = stored;
   const grace = { now, abandonedAfter: policy.abandonedAfter };
@@ -125,7 +143,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     policy,
     now,
   );
-  // `modified` has all snapshots, also the unusable ones.
+  // `modified` has the keys of all snapshots, including unusable ones, which a pin may name too.
   const keys = [...ruled.map(({ key }) => key), ...(modified?.keys() ?? [])];
   const missingPins = unmatchedPins(policy.pinned ?? [], keys);
   const ageInMonths = findAgeInMonths(policy, keys, now);
@@ -145,8 +163,8 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
 }
 
 /**
- * What a plan reports besides its decisions.
- * @param missing keys of the snapshots that the rules would keep
+ * Returns what a plan reports besides its decisions: the hold, the breaks and the kept losses.
+ * @param missing the keys of missing snapshots that the rules would keep
  */
 function findingsOf(
   { newest, line, breaks, ofStrangers }: Judged,
@@ -170,6 +188,7 @@ function findingsOf(
   };
 }
 
+/** Builds the history from the stored backups, and finds the lineage and the open breaks of the verified backup. */
 function judgeRun(stored: StoredBackups, verified: BackupManifest, policy: Limits, now: Date): Judged {
   const { manifests, modified, past, failedChecks = new Map<string, string>(), damaged = [] } = stored;
   const newest: ListedBackup = { ...verified, stored: modified?.get(verified.key) };
@@ -197,7 +216,7 @@ function judgeRun(stored: StoredBackups, verified: BackupManifest, policy: Limit
   };
 }
 
-/** The backups of the verified one's origin, oldest first. */
+/** Returns the backups with the origin of the verified backup, oldest first. */
 function orderOf(
   backups: readonly ListedBackup[],
   verified: ListedBackup,
@@ -207,7 +226,7 @@ function orderOf(
   return inOrder([...others, verified], modified);
 }
 
-/** What limits, calendar, `minAge` and pins say of each backup. */
+/** Assesses each backup by the user's settings alone: the limits, the calendar, `minAge` and pins. */
 function assessByRules(
   stored: StoredBackups,
   verified: ListedBackup,
@@ -231,7 +250,10 @@ function assessByRules(
   });
 }
 
-/** Keys of the backups in `expected`, which lack their snapshot, that the rules would keep. Like damaged ones, they displace no other. */
+/**
+ * Returns the keys of the backups in `expected` that the rules would keep if they still had their snapshots. They are
+ * assessed like damaged backups, so they displace no other backup.
+ */
 function findMissing(
   expected: readonly ListedBackup[],
   stored: StoredBackups & { readonly verified: ListedBackup },
@@ -244,10 +266,10 @@ function findMissing(
     ...stored,
     manifests: [...stored.manifests, ...expected],
     damaged: keys.union(stored.damaged ?? new Set<string>()),
-    // Without a time of arrival, each would count as the first of its period.
+    // They count as received now. Without a time of arrival, each would count as the first backup of its period.
     received: new Map([...(stored.received ?? []), ...expected.map(({ key }) => [key, now] as const)]),
   };
-  // A later run may be deleting a backup of its own.
+  // A backup that is later than the verified one is not reported, because a later run may be deleting it right now.
   const isKept = ({ reasons }: Assessment): boolean => reasons.some((reason) => reason !== 'AfterVerified');
   return assessByRules(all, stored.verified, policy, now).flatMap((each) =>
     keys.has(each.key) && isKept(each) ? each.key : [],
@@ -259,18 +281,18 @@ interface Judged {
   readonly history: History;
   readonly newest: ListedBackup;
   readonly line: Line;
-  /** The backups of its origin, oldest first, up to itself. */
+  /** The backups with the origin of the verified backup, oldest first, up to and including that backup. */
   readonly older: readonly ListedBackup[];
-  /** The last ordinary backup of that origin that is not in doubt. */
+  /** The last eligible backup of that origin that is not damaged and has not failed a check. */
   readonly good: ListedBackup | undefined;
   readonly breaks: readonly Break[];
   /** See {@link backupsDatingLosses}. */
   readonly datingLosses: ReadonlySet<string>;
-  /** Keys of the backups that are kept since the verified one may be of a clone of their servers. */
+  /** The keys of backups that are kept because the verified backup may come from a clone of their servers. */
   readonly ofStrangers: ReadonlySet<string>;
 }
 
-/** Adds the reasons that no limit overrides. */
+/** Adds the safeguards: the reasons to keep a backup that apply whatever the limits are. */
 function addSafeguards(
   assessed: readonly Assessment[],
   judged: Judged,
@@ -289,7 +311,7 @@ function addSafeguards(
     ['Verified', (key) => key === newest.key],
     ['LostData', (key) => withData.has(key)],
     ['ShowsLoss', (key) => datingLosses.has(key) || breaks.some(({ evidence }) => evidence === key)],
-    // The mark of a backup that has vanished would go with its manifest.
+    // The manifest of a vanished backup stays, because deleting it would also delete the mark of the break.
     [
       'ShowsLoss',
       (key) => breaks.some(({ isGone, lastGood }) => isGone === true && manifestKey(lastGood) === key),
@@ -300,7 +322,7 @@ function addSafeguards(
     ...rulesOfRestores(history, good, [...history.backups, ...(stored.archived ?? [])]),
   ]);
   const isThinned = policy.keep !== undefined || (policy.pinned ?? []).length > 0;
-  // These rules come last: they depend on what the others keep.
+  // These rules come last, because they depend on what the other rules keep.
   return addReasons(guarded, rulesOfDecisions(history, line, unwantedOf(guarded), isThinned));
 }
 
@@ -328,21 +350,26 @@ function planOf(assessed: readonly Assessment[]): RetentionPlan {
   return { keep, delete: deletions };
 }
 
-/** The backups of a source and of its copy. All have the keys that they have, or will have, in the copy. */
+/** The backups of a source and of its copy. All are named by the keys that they have, or will have, in the copy. */
 export interface SourceAndCopy {
   readonly source: readonly ListedBackup[];
   readonly copy: readonly ListedBackup[];
-  /** Of both stores. */
+  /** The restores, acceptances and marks of both stores. */
   readonly past: Past;
-  /** The latest backup of the cluster, from either list. Without it, all are wanted. */
+  /** The latest backup of the cluster, from either list. Without one, all backups are wanted in the copy. */
   readonly latest: ListedBackup | undefined;
-  /** When each backup was first stored. A copy's manifest records that, so its own retention will decide the same. */
+  /**
+   * When each backup was first stored. A copy's manifest records this time, so the copy's own retention will come to
+   * the same result.
+   */
   readonly modified?: StoredTimes | undefined;
   readonly accepted?: string | undefined;
   readonly addresses?: readonly string[] | undefined;
 }
 
-/** The backups of the source that the copy lacks, and that its retention would keep if it had them all. */
+/**
+ * Returns the backups of the source that the copy lacks, and that the copy's retention would keep if it had them all.
+ */
 export function wantedInCopy(lists: SourceAndCopy, policy: RetentionPolicy, now: Date): ListedBackup[] {
   const { source, copy, past, latest: verified, modified, accepted, addresses } = lists;
   const present = new Set(copy.map(({ key }) => key));

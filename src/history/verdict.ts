@@ -1,4 +1,7 @@
-/** Which backup `latest` is, and what speaks against it. Every command reads this verdict, and none works it out again. */
+/**
+ * Decides which backup `latest` is, and what speaks against restoring it. Every command reads this verdict, so that no
+ * two commands can disagree.
+ */
 import { isOrdinary, type ListedBackup } from './backup.ts';
 import {
   isAfter,
@@ -23,32 +26,34 @@ import { nameOf } from '../archive/backup-names.ts';
 /** A reason why the latest backup may not have the live data. */
 export interface Doubt {
   readonly reason: Break['kind'] | 'Restored' | 'UnreadableRecord' | 'OtherOrigin';
-  /** Key of the backup that may have it instead; absent if that is not known. */
+  /** The key of the backup that may have the live data instead. Absent if that backup is not known. */
   readonly alternative?: string | undefined;
   /** Set if a restore has since given the servers another cluster ID. */
   readonly isReplaced?: boolean;
-  /** For people. It names both backups. */
+  /** A sentence for people that names both backups. */
   readonly message: string;
-  /** ID of the secrets engine that it is about. */
+  /** The ID of the secrets engine that has lost data. */
   readonly engine?: string | undefined;
 }
 
-/** A search for the latest backup. */
+/** The options of a search for the latest backup. */
 export interface LatestQuery extends LatestFilter, Viewpoint {
   readonly now: Date;
 }
 
-/** What `latest` means. */
+/** The backup that `latest` means, and the reasons to doubt it. */
 export interface Verdict {
-  /** Undefined if there is no usable backup. */
+  /** The latest backup, or undefined if there is no usable backup. */
   readonly latest: ListedBackup | undefined;
-  /** A restore of `latest` is refused for any of them. Other commands report them. */
+  /** The doubts about `latest`. A restore of `latest` is refused if there is any, and other commands report them. */
   readonly doubts: readonly Doubt[];
+  /** All open breaks, including those that are no reason to doubt `latest`. */
   readonly breaks: readonly Break[];
-  /** The breaks and restores that are doubts. Restores come oldest first. */
+  /** The open breaks that are reasons to doubt `latest`. */
   readonly against: readonly Break[];
+  /** The restores that may have replaced the data of `latest`, oldest first. */
   readonly restores: readonly Restore[];
-  /** The ordinary backups on the line of `latest` since the last acceptance or take-over. */
+  /** The eligible backups in the lineage of `latest` since the last acceptance or take-over. */
   readonly open: readonly ListedBackup[];
   /** The backups of earlier clusters with the same name that no person has decided against. */
   readonly predecessors: readonly ListedBackup[];
@@ -99,20 +104,24 @@ export function judge(history: History, query: LatestQuery): Verdict {
 }
 
 /**
- * Whether a message may advise accepting `latest` in place of an earlier cluster's data. Not if a restore has replaced its data, and not if
- * it is empty: that is the backup of a cluster that was created again, and accepting it would hide the one with the secrets.
+ * Whether a message may advise accepting `latest` in place of an earlier cluster's data. It may not if a restore has
+ * replaced the data of `latest`, or if `latest` is empty. An empty backup comes from a cluster that was created again,
+ * and accepting it would hide the backup with the secrets.
  */
 export function mayBeAccepted({ latest, doubts }: Pick<Verdict, 'latest' | 'doubts'>): boolean {
   return latest !== undefined && !seemsEmpty(latest) && doubts.every(({ reason }) => reason !== 'Restored');
 }
 
-/** Whether a backup has only what a new server has: one engine, `identity`, which has entries but no secrets. */
+/** Whether a backup has only what a new server has: the engine `identity`, which has entries but no secrets. */
 export function seemsEmpty(backup: ListedBackup): boolean {
   const engines = enginesOf(backup);
   return engines !== undefined && engines.size <= 1 && engines.values().every(({ secrets }) => secrets === 0);
 }
 
-/** The messages of a verdict's doubts, without the one that a message about its predecessors replaces. Lost engines share one. */
+/**
+ * Returns the messages of a verdict's doubts. It leaves out `OtherCluster` if there are predecessors, which get a
+ * message of their own. All lost engines share one message.
+ */
 export function messagesBesidesPredecessors({
   doubts,
   predecessors,
@@ -127,7 +136,10 @@ export function messagesBesidesPredecessors({
     .map((doubt) => (doubt === first ? doubt.message + more : doubt.message));
 }
 
-/** With `before`: whether a person has since accepted the servers of this backup. It is then no empty successor and no clone. */
+/**
+ * Whether a person has accepted a later backup of the same servers as `latest`, which can happen only with `before`.
+ * `latest` is then known to be neither an empty successor nor a clone.
+ */
 function isChosenLater(history: History, latest: ListedBackup, query: LatestQuery): boolean {
   const first = query.before && lineOf(history, latest, query).steps[0]?.backup;
   return (
@@ -139,8 +151,11 @@ function isChosenLater(history: History, latest: ListedBackup, query: LatestQuer
 }
 
 /**
- * The restores that cast doubt on `latest`: all since that backup. With `before`, only restores before that time, restores of another
- * cluster's data, and restores of an older backup that no backup has followed.
+ * Returns the restores that cast doubt on `latest`, which are all restores since that backup. With `before`, only these
+ * count:
+ * - restores before that time,
+ * - restores of another cluster's data,
+ * - restores of a backup older than `latest`, if no backup has followed them.
  */
 function restoresAgainst(
   history: History,
@@ -163,7 +178,7 @@ function replacesCluster({ clusterId }: Restore, { cluster }: ListedBackup): boo
   return clusterId !== undefined && clusterId !== cluster.id;
 }
 
-/** The last restore comes first. */
+/** Returns one doubt for each backup other than `latest` that these restores have restored, the last restore first. */
 export function doubtsOfRestores(
   { backups }: Pick<History, 'backups'>,
   latest: ListedBackup,
@@ -174,7 +189,7 @@ export function doubtsOfRestores(
   const others = Map.groupBy(restores.toReversed(), (restore) => restoredKey(backups, restore));
   others.delete(key);
   const start = `backup ${nameOf(key)} may have data that was discarded`;
-  // An ID is looked up in this folder, so a backup from elsewhere needs its full name.
+  // A short ID is looked up in this folder, so a backup from elsewhere needs its full name.
   const named = (other: string): string =>
     backups.some((each) => each.key === other) ? nameOf(other) : other;
   return [...others].map(([alternative, [restore]]) =>
@@ -195,8 +210,9 @@ export function doubtsOfRestores(
 }
 
 /**
- * The breaks that speak against `latest`. A loss that only a later backup shows does not: `latest` still has that data.
- * @param line with the backups after `before` too
+ * Returns the breaks that speak against `latest`. A loss that only a later backup shows does not, because `latest`
+ * still has that data.
+ * @param lineage must include the backups after `before`
  */
 function breaksAgainst(breaks: readonly Break[], { whole }: Line, latest: ListedBackup): Break[] {
   const keys = whole.map(({ key }) => key);
@@ -206,7 +222,10 @@ function breaksAgainst(breaks: readonly Break[], { whole }: Line, latest: Listed
   return breaks.filter((each) => isAlarm(each) && each.isGone !== true && !isLostLater(each));
 }
 
-/** A clone that has grown opens no break until the cluster's next backup. Only the servers that a command names show it. */
+/**
+ * Returns a doubt if `latest` comes from strangers to the servers that the command names (see clones.ts). A clone whose
+ * members have changed opens no break until the cluster's next backup, so only the named servers can reveal it.
+ */
 function doubtsOfStrangers(
   line: Line,
   latest: ListedBackup,
@@ -219,9 +238,10 @@ function doubtsOfStrangers(
 }
 
 /**
- * Doubts from other origins with the same cluster ID.
- * - If the query names the origin of `latest`: a newer backup may be of the same servers, whose origin has changed.
- * - Otherwise: a backup is of other servers, and the servers of `latest` were neither accepted nor took over since.
+ * Returns a doubt if a backup of another origin, with the same cluster ID, may be the right one.
+ * - If the query names the origin of `latest`, that is a newer backup which may come from the same servers, after their
+ *   origin has changed.
+ * - Otherwise it is a backup of other servers, unless the servers of `latest` were accepted or have taken over since.
  */
 function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQuery): Doubt[] {
   const others = history.backups.filter(
@@ -232,7 +252,7 @@ function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQu
     (byFinish(each, latest) > 0 ||
       (each.raft.index > latest.raft.index && Number(each.stored) > Number(latest.stored))) &&
     !isOtherLog(each, latest);
-  // Servers that were replaced hide a clone's members, but not that its index is behind.
+  // A clone that has replaced its servers no longer shows another log, but its Raft index is still behind.
   const isOfOtherServers = (each: ListedBackup): boolean =>
     isOtherLog(each, latest) ||
     (each.finished <= latest.started &&
@@ -255,8 +275,7 @@ function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQu
   ];
 }
 
-/** Whether a take-over or an acceptance on the line of `latest` came after the other backup. */
-
+/** Whether a take-over or an acceptance in the lineage of `latest` came after the other backup. */
 function isSuperseded(
   history: History,
   other: ListedBackup,

@@ -3,7 +3,10 @@ import type { Acceptance } from '../../history/history.ts';
 import type { Repository } from './repository.ts';
 import { ignoreRefusal } from './small-objects.ts';
 
-/** Stores that a person has accepted a backup, unless the credentials may not write. It then outlasts the setting. */
+/**
+ * Records that a person has accepted a backup, unless the credentials may not write. With this record, the acceptance
+ * outlasts the setting.
+ */
 export function storeAcceptance(
   repository: Repository,
   { key, origin }: Acceptance,

@@ -1,3 +1,7 @@
+/**
+ * Turns the listing of a cluster's folder into a catalogue, by reading the manifests, records and marks. The catalogue
+ * is the `History` that the rules in src/history/ work on, plus everything that is not a usable backup.
+ */
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
 import { byKey } from '../../base/paths.ts';
@@ -30,52 +34,57 @@ import {
 } from '../../history/records.ts';
 import type * as z from 'zod';
 
-/** Something that is named like a backup and cannot be restored as it is. */
+/** An object that is named like a backup, but cannot be restored as it is. */
 export interface Unusable {
-  /** Key of the snapshot, even if only its manifest exists. */
+  /** The key of the snapshot, even if only its manifest exists. */
   readonly key: string;
   readonly reason: 'damaged' | 'archived' | 'unreadable' | 'no-manifest' | 'no-snapshot' | 'future';
-  /** The error for a command that needs it. */
+  /** The error for a command that needs this backup. */
   readonly failure: Failure;
-  /** When the store received it, by the store's clock. */
+  /** When the store received the object, by the store's clock. */
   readonly stored: Date;
-  /** Its manifest, if only a mark shows that the snapshot is damaged. */
+  /** The backup's manifest. Set if the manifest is valid, and only a mark shows that the snapshot is damaged. */
   readonly backup?: ListedBackup;
-  /** That mark. */
+  /** The mark that shows the damage. */
   readonly mark?: DamageMark;
 }
 
-/** What a bucket has of one cluster. */
+/** Everything that a bucket has of one cluster. */
 export interface Catalogue extends History {
-  /** Backups: an object with a manifest that fits its size. The oldest key comes first. */
+  /** The usable backups: snapshots with a manifest that fits their size. They are sorted by key, oldest first. */
   readonly backups: readonly ListedBackup[];
-  /** Snapshots without a manifest: their run was killed before it could write one, or is about to. */
+  /** The snapshots without a manifest. Their run was killed before it could write one, or is about to write it. */
   readonly orphans: readonly ObjectInfo[];
-  /** Manifests without their snapshot: its deletion was interrupted, or it has not been copied here yet. */
+  /** The manifests without a snapshot. A deletion was interrupted, or the snapshot has not been copied here yet. */
   readonly withoutObject: readonly Leftover[];
-  /** Messages about backups whose manifest is invalid or unreadable. They are left alone. */
+  /** Messages about damaged or unreadable backups. Retention leaves a backup with an invalid manifest alone. */
   readonly invalid: readonly Words[];
-  /** Snapshots whose manifest is in an archive tier. Only their keys are known: time, kind, and the start of the cluster ID. */
+  /**
+   * The snapshots whose manifest is in an archive tier. Only their keys are known, which give the time, the kind, and
+   * the start of the cluster ID.
+   */
   readonly archived: readonly ObjectInfo[];
-  /** Everything that is named like a backup and is not in `backups`. The oldest key comes first. */
+  /** Everything that is named like a backup and is not in `backups`, sorted by key, oldest first. */
   readonly unusable: readonly Unusable[];
-  /** Keys of the records of acceptances and restores, also of those that have changed nothing. */
+  /** The keys of the records of acceptances and restores, including restores that have changed nothing. */
   readonly records: readonly string[];
-  /** Keys of the sidecars. */
+  /** The keys of the sidecars. */
   readonly sidecars: ReadonlySet<string>;
-  /** When the store last received an object of this cluster, by its own clock. */
+  /** When the store last received an object of this cluster, by the store's clock. */
   readonly lastModified: Date;
-  /** When it received each snapshot, by their keys. */
+  /** When the store received each snapshot, by key. For a copy, this is when the first store received it. */
   readonly modified: ReadonlyMap<string, Date>;
-  /** Upload times from the listing, ignoring manifests, which can claim an earlier time in `modified`. */
+  /**
+   * When this store received each snapshot, by the listing alone. A manifest can claim an earlier time in `modified`.
+   */
   readonly received: ReadonlyMap<string, Date>;
   /** When each snapshot was last marked as restored, by the store's clock. */
   readonly restored: ReadonlyMap<string, Date>;
-  /** If nothing is listed: the key of an object that may hide the whole folder. */
+  /** The key of an object that may hide the whole folder from listings. It is looked for only if nothing is listed. */
   readonly hider?: string | undefined;
 }
 
-/** How the objects of a listing are read. */
+/** The functions that read the objects of a listing. */
 export interface CatalogueSource {
   readonly json: ReadJson;
   readonly manifest: (key: string) => Promise<BackupManifest | undefined>;
@@ -83,7 +92,7 @@ export interface CatalogueSource {
   readonly isFaultOfObject: (error: unknown, key: string) => Promise<boolean>;
 }
 
-/** Sorts the objects of a listing into backups and what is unusable. */
+/** Reads the objects of a listing, and sorts them into backups, unusable objects, and the recorded past. */
 export async function readCatalogue(listing: Listing, source: CatalogueSource): Promise<Catalogue> {
   const { objects, snapshots, manifests, sidecars, lastModified } = listing;
   const orphans = snapshots.filter(({ key }) => !objects.has(manifestKey(key)));
@@ -113,7 +122,10 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   return { backups, orphans, withoutObject, invalid, archived, unusable, sidecars, ...past, ...times };
 }
 
-/** The backups with the counts that retention has stored for those of earlier releases. Every command has to judge by the same. */
+/**
+ * Adds the lasting counts that retention has stored in sidecars to the backups of earlier releases. This happens here
+ * so that every command compares the same counts.
+ */
 async function withLastingCounts(
   backups: readonly ListedBackup[],
   { sidecars }: Listing,
@@ -165,8 +177,8 @@ function unusableLeftover(manifest: Leftover): Unusable {
 }
 
 /**
- * The time up to which ages are counted: now, but not later than the last change in the store. Otherwise a clock that is
- * ahead would make all backups too old at once.
+ * Returns the time up to which the ages of backups are counted: now, but no later than the last change in the store.
+ * Otherwise a clock that is ahead would make all backups too old at once.
  */
 export function endOfAges({ lastModified }: Catalogue, now: Date): Date {
   return lastModified < now ? lastModified : now;
@@ -194,13 +206,13 @@ async function readBackups(
       failed.push({ key, reason: REASONS[failure.code] ?? 'unreadable', failure, stored });
     }
   });
-  // If nothing can be read, the cause is the store or a missing permission, not one object.
+  // If no manifest can be read, the cause is the store or a missing permission, and not a single object.
   const unreadable = failed.find(({ reason }) => reason === 'unreadable');
   if (unreadable !== undefined && backups.length === 0) throw unreadable.failure;
   return { backups: backups.sort(byKey), failed };
 }
 
-/** The backup of a snapshot that was listed with its manifest; undefined if both were deleted since. */
+/** Reads the backup of a snapshot that was listed with its manifest. Returns undefined if both were deleted since. */
 async function readBackup(snapshot: ObjectInfo, source: CatalogueSource): Promise<ListedBackup | undefined> {
   const { key, bytes, modified, archived } = snapshot;
   const manifest = await source.manifest(key);
@@ -213,13 +225,16 @@ async function readBackup(snapshot: ObjectInfo, source: CatalogueSource): Promis
       'not-a-backup',
       about(key, `has ${bytes} bytes, but ${manifest.bytes} according to its manifest`),
     );
-  // The order and the age of backups must not depend on when they were copied.
+  // A copy keeps the time of the first store, because order and age must not depend on when a backup was copied.
   const { firstStored = modified } = manifest;
   const stored = firstStored < modified ? firstStored : modified;
   return { ...manifest, stored, archived };
 }
 
-/** Separates the backups that have failed a verification. A mark counts until one passes: file times change when a bucket is moved. */
+/**
+ * Separates the backups that are marked as damaged from the usable ones. A mark counts until the backup passes a
+ * verification. A newer file time does not end it, because file times change when a bucket is moved.
+ */
 function splitMarked(
   backups: readonly ListedBackup[],
   { objects }: Listing,
@@ -242,17 +257,17 @@ function markedFailure(key: string): Failure {
   });
 }
 
-/** The backups that are marked as damaged. Their manifests are still valid. */
+/** Returns the backups that are marked as damaged. Their manifests are still valid. */
 export function markedBackups(unusable: readonly Unusable[]): ListedBackup[] {
   return unusable.flatMap(({ backup }) => backup ?? []);
 }
 
-/** Reads the JSON in a small object; undefined if that is invalid, or cannot be read. */
+/** Reads the JSON in a small object. Returns undefined if the object is invalid, or cannot be read. */
 export type ReadJson = <T>(key: string, schema: z.ZodType<T>) => Promise<T | undefined>;
 
 type Read = <T>(key: string, schema: z.ZodType<T>) => Promise<Stored<T> | undefined>;
 
-/** What the records and marks of a listing show. */
+/** Reads the restores, acceptances and marks of breaks from the records and sidecars of a listing. */
 async function readPast(listing: Listing, backups: readonly ListedBackup[], json: ReadJson): Promise<Past> {
   const read: Read = async (key, schema) => {
     const received = listing.objects.get(key)?.modified;
@@ -288,7 +303,7 @@ async function restoreOf(key: string, read: Read): Promise<Restore[]> {
   return restore === undefined ? [] : [restore];
 }
 
-/** One that cannot be read accepts nothing. */
+/** Reads the acceptance in a record, if it is such a record. A record that cannot be read accepts nothing. */
 async function acceptanceOf(record: string, read: Read): Promise<Acceptance[]> {
   const key = acceptedBackup(record);
   const content = key === undefined ? undefined : (await read(record, acceptedSchema))?.content;

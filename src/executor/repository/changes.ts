@@ -1,3 +1,7 @@
+/**
+ * Reports what has changed in a cluster's folder apart from new backups: the deletions of `prune`, and overwritten
+ * backups. It also deletes outdated helper objects.
+ */
 import * as z from 'zod';
 import type { Inventory } from '../../api/report.ts';
 import { parseJson } from '../../base/json.ts';
@@ -15,26 +19,31 @@ export interface ListedFolder {
   readonly listing: Listing;
 }
 
-/** What distinguishes the deletions of a `prune` from a loss, and shows overwritten backups. */
+/**
+ * The fields of an inventory that distinguish the deletions of `prune` from a loss, and that show overwritten backups.
+ */
 export type Changes = Pick<Inventory, 'pruned' | 'overwritten' | 'versioned'>;
 
 const pruneRecordSchema = z.object({
   /** How many backups earlier runs of `prune` have deleted. */
   earlier: z.int().min(0),
-  /** File names of the backups that the last run was about to delete. */
+  /** The file names of the backups that the last run was about to delete. */
   names: z.array(z.string()),
 });
 
-/** What `prune` stores before it deletes. */
+/** The record that `prune` stores before it deletes backups. */
 export type PruneRecord = z.output<typeof pruneRecordSchema>;
 
-/** Reads what has changed in a folder. It takes no request unless the bucket has versions or a `prune` has run, and never rejects. */
+/**
+ * Reads what has changed in a folder. It sends no request unless the bucket has versions or `prune` has run, and it
+ * never rejects.
+ */
 export async function readChanges(folder: ListedFolder, now: Date, signal: AbortSignal): Promise<Changes> {
   const { store, prefix, listing } = folder;
   const versions = store.versions?.isSeen === false ? undefined : store.versions;
   const [pruned, histories] = await Promise.all([
     countPruned(folder, signal).catch(() => undefined),
-    // The permission to list versions is optional.
+    // An error is ignored, because the permission to list versions is optional.
     versions?.list(prefix, signal).catch(() => undefined),
   ]);
   const isVersioned = versions?.isSeen === true;
@@ -43,7 +52,10 @@ export async function readChanges(folder: ListedFolder, now: Date, signal: Abort
   return { pruned, ...(overwritten && { overwritten }), ...(isVersioned && { versioned: true }) };
 }
 
-/** How many backups `prune` has ever deleted here. Those of its last run count once they are gone, so it may still be running. */
+/**
+ * Counts the backups that `prune` has ever deleted in a folder. Those of its last run count only once they are gone, so
+ * the result is right even while that run is in progress.
+ */
 export async function countPruned(
   { store, prefix, listing }: ListedFolder,
   signal: AbortSignal,
@@ -55,7 +67,10 @@ export async function countPruned(
   return earlier + names.filter((name) => !listing.objects.has(prefix + name)).length;
 }
 
-/** Stores which backups a `prune` is about to delete, so that the operator does not take that for a loss, and removes older records. */
+/**
+ * Records which backups `prune` is about to delete, and removes the older records. Without the record, the operator
+ * would take the deletions for a loss.
+ */
 export async function writePruneRecord(
   folder: ListedFolder,
   keys: readonly string[],
@@ -71,7 +86,10 @@ export async function writePruneRecord(
   await deleteAll(folder, listing.pruneRecords, signal);
 }
 
-/** Deletes what a writer that may not delete leaves behind: all indexes but the newest, and objects of `check` from before a time. */
+/**
+ * Deletes all indexes but the newest, and the objects that `check` wrote before a time. Runs whose credentials may not
+ * delete leave these objects behind.
+ */
 export async function deleteLeftovers(
   folder: ListedFolder,
   before: Date,
@@ -82,7 +100,10 @@ export async function deleteLeftovers(
   await deleteAll(folder, [...indexes.slice(0, -1), ...old], signal);
 }
 
-/** Begins with the oldest, and stops at a refusal: a lock that keeps one keeps the newer ones too. */
+/**
+ * Deletes objects, oldest first. It stops at a refusal, because a lock that protects one object protects newer ones
+ * too.
+ */
 async function deleteAll(
   { store }: ListedFolder,
   objects: readonly ObjectInfo[],

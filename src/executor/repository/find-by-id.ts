@@ -5,8 +5,9 @@ import { snapshotKeyOf } from './listing.ts';
 import type { Repository } from './repository.ts';
 
 /**
- * The key that a short ID stands for; any other text as it is. Unusable backups count too, so that their own error is shown.
- * @throws {Failure} `object-missing`; `config` with the candidates if several have the ID
+ * Returns the key that a short ID stands for. Any text that is no short ID is returned unchanged. Unusable backups are
+ * found too, so that the user sees their own error.
+ * @throws {Failure} `object-missing` if no backup has the ID; `config`, with the matching keys, if several have it
  */
 export async function keyOf(repository: Repository, keyOrId: string, signal: AbortSignal): Promise<string> {
   if (!isShortId(keyOrId)) return keyOrId;

@@ -1,15 +1,20 @@
+/**
+ * Searches the bucket for what a user may have expected to see: the snapshots of other tools, and the backups of other
+ * clusters.
+ */
 import { printable } from '../../base/layout.ts';
 import { shellWord } from '../../base/shell.ts';
 import { isForeignKey, parseObjectKey } from '../../archive/keys.ts';
 import type { Repository } from './repository.ts';
 
-/** The bucket may be large and shared: twenty pages of a listing. */
+/** How many objects a search for snapshots reads: twenty pages of a listing. The bucket may be large and shared. */
 const MAX_OBJECTS = 20_000;
-/** How other tools name their snapshots. */
+/** Matches the names that other tools give their snapshots. */
 const SNAPSHOT_NAME = /\.(snap|snapshot)(\.gz)?$/i;
 
 /**
- * A note about the snapshots of other tools, if there are any. They are no backups: `latest` and retention ignore them.
+ * Returns a note about the snapshots of other tools, if there are any. Such snapshots are no backups, so `latest` and
+ * retention ignore them.
  * @param isWide whether to look below the whole path prefix, and not only in the cluster's folder
  */
 export async function describeForeignSnapshots(
@@ -34,12 +39,15 @@ export async function describeForeignSnapshots(
 
 interface Found {
   readonly count: number;
-  /** Key of the one that the store received last. */
+  /** The key of the snapshot that the store received last. */
   readonly newest: string;
   readonly isComplete: boolean;
 }
 
-/** Undefined if the listing fails: the smallest policy allows none beyond the cluster's own folder. */
+/**
+ * Counts the snapshots of other tools below a prefix. Returns undefined if the listing fails, as it does outside the
+ * cluster's own folder under the smallest bucket policy.
+ */
 async function search(
   repository: Repository,
   prefix: string,
@@ -61,11 +69,11 @@ async function search(
   return { count, newest: newest.key, isComplete: seen <= MAX_OBJECTS };
 }
 
-/** The bucket may be large and shared: five pages of a listing. */
+/** How many objects a search for clusters reads: five pages of a listing. The bucket may be large and shared. */
 const MAX_OBJECTS_FOR_CLUSTERS = 5_000;
 const MAX_CLUSTERS = 10;
 
-/** Notes with the flags of other clusters below the same path prefix, for a name that may be mistyped. */
+/** Returns notes with the flags that select the clusters below the same path prefix. They help with a mistyped name. */
 export async function describeOtherClusters(repository: Repository, signal: AbortSignal): Promise<string[]> {
   const { pathPrefix } = repository.location;
   const found = new Set<string>();
@@ -78,7 +86,7 @@ export async function describeOtherClusters(repository: Repository, signal: Abor
       if (++count >= MAX_OBJECTS_FOR_CLUSTERS || found.size >= MAX_CLUSTERS) break;
     }
   } catch {
-    // The smallest policy allows no listing beyond the cluster's own folder.
+    // The error is ignored, because the smallest bucket policy allows no listing outside the cluster's own folder.
     signal.throwIfAborted();
   }
   return [...found].map((flags) => `there are backups with ${flags}`);

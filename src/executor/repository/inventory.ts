@@ -1,3 +1,4 @@
+/** Summarizes a catalogue for the executor's report: the inventory, the newest backups, and the hold. */
 import type { Inventory, ReportedBackup } from '../../api/report.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
 import type { Catalogue } from './catalogue.ts';
@@ -10,16 +11,19 @@ import { judge, type LatestQuery, type Verdict } from '../../history/verdict.ts'
 import { summarizePredecessors } from './predecessor.ts';
 import { findUnusable } from './unusable.ts';
 
-/** What a run knows besides the catalogue. */
+/** What a run knows for its inventory, besides the catalogue. */
 export interface InventoryOptions {
-  /** The backup that it has made, which shows the live cluster. Otherwise the latest does. */
+  /** The backup that the run has made, which shows which cluster is live. Without it, the latest backup shows that. */
   readonly made?: BackupManifest;
   readonly changes?: Changes | undefined;
   /** The verdict for the same query, if the run has it already. */
   readonly verdict?: Verdict;
 }
 
-/** Counts backups, and points out a newer one that is unusable and those of a predecessor. */
+/**
+ * Builds the inventory. It counts the backups, and points out the backups of predecessors and an unusable backup that
+ * is newer than `latest`.
+ */
 export function summarizeBackups(
   catalogue: Catalogue,
   query: LatestQuery,
@@ -32,7 +36,7 @@ export function summarizeBackups(
     ? predecessorsOn(lineOf(catalogue, own, query), own)
     : (verdict ?? judge(catalogue, query)).predecessors;
   const predecessor = summarizePredecessors(earlier, now);
-  // Archived backups, and those that are marked as damaged, have not vanished.
+  // Archived backups and those that are marked as damaged are counted too, because they have not vanished.
   const others = catalogue.unusable.filter(({ reason, backup }) => reason === 'archived' || backup);
   const newest = newestBackup(backups, now);
   const oldest = backups.reduce<BackupManifest | undefined>(
@@ -51,23 +55,26 @@ export function summarizeBackups(
   };
 }
 
-/** The hold that the breaks of a verdict cause; undefined if there are none, or only those of a predecessor. */
+/** Returns the hold that the breaks of a verdict cause. Breaks that concern only a predecessor cause none. */
 export function holdIn({ latest, breaks, predecessors }: Verdict): Hold | undefined {
   const holding = breaks.filter(({ isOfPredecessor }) => isOfPredecessor !== true);
   return latest && holdOf(holding, latest, lossOfPredecessors(predecessors, holding));
 }
 
-/** A lost engine that a listing shows, unless a restore of another backup has followed. A new cluster knows it from no run of its own. */
+/**
+ * Returns the hold for lost data that a listing shows, unless a restore of another backup has followed. A new cluster
+ * has made no backup yet, so it learns of the loss only in this way.
+ */
 export function listedHold(verdict: Verdict): Hold | undefined {
   return verdict.doubts[0]?.reason === 'EntriesLost' ? holdIn(verdict) : undefined;
 }
 
-/** Backups that a report names. A termination message may have room for fewer. */
+/** How many backups a report names. A termination message may have room for fewer. */
 const RECENT = 5;
 
 /**
- * The newest backups, newest first. Only the first has source, origin and seal keys, to save room.
- * @param origin whose own newest backup comes first, if it has made any
+ * Returns the newest backups for a report, newest first. To save room, only the first has source, origin and seal keys.
+ * @param origin the origin whose newest backup comes first, if it has made any
  */
 export function newestOf(backups: readonly BackupManifest[], now: Date, origin?: string): ReportedBackup[] {
   const own = backups.filter((backup) => origin !== undefined && backup.origin === origin);
@@ -83,7 +90,7 @@ export function newestOf(backups: readonly BackupManifest[], now: Date, origin?:
     );
 }
 
-/** A backup as reports name it. */
+/** Converts a manifest into the form in which reports name a backup. */
 export function summaryOf(manifest: BackupManifest): ReportedBackup {
   const { key, kind, bytes, sha256, leaderSeconds, source, origin, provenBy } = manifest;
   const [started, finished] = [manifest.started.toISOString(), manifest.finished.toISOString()];
@@ -92,7 +99,10 @@ export function summaryOf(manifest: BackupManifest): ReportedBackup {
   return { key, kind, bytes, sha256, started, finished, leaderSeconds, source, origin, ...keys, provenBy };
 }
 
-/** The seal keys that backups need, the one that was retired first at the start. A Shamir seal names none. */
+/**
+ * Lists the seal keys that these backups need, beginning with the key that was retired first. Backups of a Shamir seal
+ * name no key.
+ */
 export function neededSealKeys(
   backups: readonly BackupManifest[],
 ): Pick<Inventory, 'sealKeys' | 'sealKeyCount'> {

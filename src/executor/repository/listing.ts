@@ -1,3 +1,4 @@
+/** Lists a cluster's folder, and groups our objects by their names. No object is read here. */
 import { byKey, folderOf } from '../../base/paths.ts';
 import {
   indexNumber,
@@ -9,13 +10,13 @@ import {
 import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
 import { SIDECAR_KINDS } from './sidecars.ts';
 
-/** Our objects in a cluster's folder. Foreign objects and subfolders are not kept, however large they are. */
+/** Our objects in a cluster's folder. Foreign objects and subfolders are left out, so they take no memory. */
 export interface Listing {
-  /** Snapshots, manifests, sidecars and records, by their own keys. */
+  /** All snapshots, manifests, sidecars and records, each under its own key. */
   readonly objects: ReadonlyMap<string, ObjectInfo>;
   readonly snapshots: readonly ObjectInfo[];
   readonly manifests: readonly ObjectInfo[];
-  /** Keys of the sidecars. */
+  /** The keys of the sidecars. */
   readonly sidecars: ReadonlySet<string>;
   /** The records of restores and acceptances. */
   readonly records: readonly ObjectInfo[];
@@ -23,20 +24,25 @@ export interface Listing {
   readonly indexes: readonly ObjectInfo[];
   /** The records of `prune`, oldest first. */
   readonly pruneRecords: readonly ObjectInfo[];
-  /** Objects that `check` has not deleted. */
+  /** The test objects that the command `check` has written and not deleted. */
   readonly probes: readonly ObjectInfo[];
-  /** When the store last received an object other than an index or such a record, by its own clock. */
+  /** When the store last received an object other than an index or a record of `prune`, by the store's clock. */
   readonly lastModified: Date;
 }
 
 const SUFFIX = new RegExp(`\\.(json|${SIDECAR_KINDS})$`);
 
-/** The key of the snapshot that a manifest or sidecar belongs to. That of a snapshot is returned as it is. */
+/**
+ * Returns the key of the snapshot that a manifest or sidecar belongs to. The key of a snapshot is returned unchanged.
+ */
 export function snapshotKeyOf(key: string): string {
   return key.replace(SUFFIX, '');
 }
 
-/** Lists the objects whose keys begin with a prefix: a cluster's folder, or that and the start of a file name. */
+/**
+ * Lists the objects whose keys begin with a prefix. The prefix is a cluster's folder, which may be followed by the
+ * start of a file name.
+ */
 export async function listObjects(store: ObjectStore, prefix: string, signal: AbortSignal): Promise<Listing> {
   const folder = folderOf(prefix);
   const own: ObjectInfo[] = [];
@@ -57,7 +63,7 @@ export async function listObjects(store: ObjectStore, prefix: string, signal: Ab
     if (object.modified > lastModified) lastModified = object.modified;
     if (isOfHistory(object.key, folder)) own.push(object);
   }
-  // Names in another case were listed in another order.
+  // The lists are sorted again, because names that the store shows in another letter case arrive in another order.
   [own, indexes, pruneRecords].forEach((objects) => objects.sort(byKey));
   return { ...grouped(own), indexes, pruneRecords, probes, lastModified };
 }
@@ -68,7 +74,10 @@ function grouped(own: readonly ObjectInfo[]): Pick<Listing, 'objects' | ReturnTy
   return { objects, snapshots, manifests, sidecars: new Set(sidecars.map(({ key }) => key)), records };
 }
 
-/** The objects below a prefix, ours by the keys that wrote them: a share that ignores case may show a name in another one. */
+/**
+ * Lists the objects below a prefix, and gives our objects the keys under which they were written. A file share that
+ * ignores letter case may show a name in another case.
+ */
 export async function* objectsBelow(
   store: ObjectStore,
   prefix: string,
@@ -81,7 +90,9 @@ export async function* objectsBelow(
   }
 }
 
-/** A key with its file name in the case of our names; that of a foreign file as it is. */
+/**
+ * Returns a key with its file name in the letter case that we write. The key of a foreign file is returned unchanged.
+ */
 function inOwnCase(key: string): string {
   const folder = folderOf(key);
   const name = key.slice(folder.length).toLowerCase();

@@ -1,26 +1,30 @@
+/**
+ * Finds backups that were deleted or overwritten in the bucket, and the time to which `--as-of` has to go back to read
+ * them.
+ */
 import type { Inventory } from '../../api/report.ts';
 import { manifestKey, parseObjectKey } from '../../archive/keys.ts';
 import { isMarker, type Histories, type ObjectVersion } from '../../stores/store.ts';
 import type { Listing } from './listing.ts';
 import { warning, type Words } from '../../base/words.ts';
 
-/** Milliseconds for which an overwritten backup is reported. */
+/** How long an overwritten backup is reported. */
 const OVERWRITES_SHOWN = 7 * 24 * 3_600_000;
 
-/** What has happened to one backup. Times are the store's, in milliseconds since 1970. */
+/** What has happened to the objects of one backup. Times are by the store's clock, in milliseconds since 1970. */
 export interface Fate {
   readonly key: string;
-  /** When both its snapshot and its manifest were there. */
+  /** The time from which both the snapshot and the manifest were in the store. */
   readonly stored: number;
-  /** When one of them got other content. */
+  /** The times at which the snapshot or the manifest got other content. */
   readonly overwrites: readonly number[];
-  /** When one of them was deleted or overwritten. */
+  /** The times at which the snapshot or the manifest was deleted or overwritten. */
   readonly changes: readonly number[];
-  /** Whether one of them is gone or different now. */
+  /** Whether the snapshot or the manifest is gone or different now. */
   readonly isLost: boolean;
 }
 
-/** The fates of the backups directly below a prefix, in the order in which they were stored. */
+/** Returns the fates of the backups directly below a prefix, in the order in which the backups were stored. */
 export function fatesIn(histories: Histories, prefix: string): Fate[] {
   return [...histories.keys()]
     .filter((key) => !key.includes('/', prefix.length) && parseObjectKey(key) !== undefined)
@@ -38,6 +42,7 @@ export function fatesIn(histories: Histories, prefix: string): Fate[] {
     .sort((a, b) => a.stored - b.stored);
 }
 
+/** Returns the fate of one object from its versions, or undefined if it has only delete markers. */
 function fateOf(history: readonly ObjectVersion[]): Omit<Fate, 'key'> | undefined {
   const start = history.findIndex((each) => !isMarker(each));
   const first = history[start];
@@ -55,15 +60,15 @@ function fateOf(history: readonly ObjectVersion[]): Omit<Fate, 'key'> | undefine
 const earliest = (times: readonly number[]): number => times.reduce((a, b) => Math.min(a, b), Infinity);
 const latest = (times: readonly number[]): number => times.reduce((a, b) => Math.max(a, b), -Infinity);
 
-/** A time for `--as-of`, and the newest backup that the bucket had then. */
+/** A time for `--as-of`, with the key of the newest backup that the bucket had at that time. */
 export interface Intact {
   readonly time: Date;
   readonly key: string;
 }
 
 /**
- * The last time at which the bucket had its newest backup and nothing was overwritten; undefined if that is still so. What was
- * added after the first overwrite does not count, since it may be forged.
+ * Returns the last time at which the bucket had its newest backup and nothing was overwritten, or undefined if that is
+ * still the case. Backups that were added after the first overwrite do not count, since they may be forged.
  */
 export function lastIntact(fates: readonly Fate[]): Intact | undefined {
   const changes = fates.flatMap((fate) => fate.changes);
@@ -74,18 +79,24 @@ export function lastIntact(fates: readonly Fate[]): Intact | undefined {
   const newest = fates.findLast(({ stored }) => stored < firstOverwrite);
   if (newest === undefined || (!newest.isLost && firstOverwrite === Infinity)) return undefined;
   const time = earliest(changes.filter((each) => each > newest.stored));
-  // A backup that was lost within the second in which it was stored cannot be reached.
+  // `--as-of` cannot reach a backup that was lost within the second in which it was stored, so an older one is tried.
   if (earliest(newest.changes) < time) return lastIntact(fates.filter((fate) => fate !== newest));
   return { time: new Date(time), key: newest.key };
 }
 
-/** Milliseconds by which a store may date a snapshot after its manifest, which was written later. */
+/** The amount by which a store may date a snapshot after its manifest, although the manifest was written later. */
 const ROUNDING = 2_000;
 
-/** Milliseconds after the time in its key within which a manifest is that of the run, and not of a copy of the bucket. */
+/**
+ * How soon after the time in its key a manifest must be stored to count as the original, and not as part of a copy of
+ * the bucket.
+ */
 const ON_TIME = 3_600_000;
 
-/** The backups whose snapshot is newer than their manifest. Without versions, only that shows an overwrite of the same size. */
+/**
+ * Finds the backups whose snapshot is newer than their manifest. In a bucket without versions, nothing else in a
+ * listing shows that a snapshot was overwritten with one of the same size.
+ */
 export function overwritesIn({ snapshots, objects }: Listing): Pick<Fate, 'overwrites'>[] {
   return snapshots.flatMap(({ key, modified }) => {
     const written = objects.get(manifestKey(key))?.modified.getTime() ?? Infinity;
@@ -95,7 +106,7 @@ export function overwritesIn({ snapshots, objects }: Listing): Pick<Fate, 'overw
   });
 }
 
-/** The recent overwrites, for a report. */
+/** Summarizes the recent overwrites for a report. Returns undefined if there are none. */
 export function summarizeOverwrites(
   fates: readonly Pick<Fate, 'overwrites'>[],
   now: Date,
@@ -112,12 +123,15 @@ export function summarizeOverwrites(
   };
 }
 
-/** The warning for a command that takes the latest backup of a bucket with overwritten ones. */
+/** Returns the warning for a command that takes the latest backup from a bucket in which backups were overwritten. */
 export function overwrittenMessage({ count, first }: NonNullable<Inventory['overwritten']>): string {
   return `${count} backup(s) were overwritten from ${first} on, so later ones may be forged. In a versioned S3 bucket, --as-of=${first} excludes them`;
 }
 
-/** What `check` adds to the number of backups, which alone would hide overwritten and deleted ones. */
+/**
+ * Returns the lines that `check` adds to the number of backups. The number alone would hide overwritten and deleted
+ * ones.
+ */
 export function describeChanges(inventory: Inventory | undefined): Words[] {
   if (inventory?.overwritten !== undefined) return [warning(overwrittenMessage(inventory.overwritten))];
   if (inventory?.versioned !== true || inventory.count > 0) return [];

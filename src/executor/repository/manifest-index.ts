@@ -8,27 +8,29 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { parseJson } from '../../base/json.ts';
 import * as z from 'zod';
 
-/** A bucket with fewer backups has no index. */
+/** The number of backups from which a folder gets an index. */
 const MIN_BACKUPS = 6;
-/** A new index is written once it lacks this many backups. Each costs a run two requests. */
+/** The number of backups that the stored index must lack before a new one is written. Each costs a run two requests. */
 const MAX_MISSING = 4;
-/** Old indexes that are deleted with each new one. More than one, to catch up after a lock has expired. */
+/** How many old indexes are deleted with each new one. It is more than one, to catch up after a lock has expired. */
 const MAX_DELETIONS = 2;
 
 interface Entry extends IndexEntry {
-  /** Whether the stored index has it. */
+  /** Whether the stored index has this entry. */
   readonly isSaved: boolean;
-  /** Whether this run has read it from the object itself. */
+  /** Whether this run has read the entry from the object itself. */
   readonly isConfirmed: boolean;
 }
 
 /**
- * A cache of the manifests and sidecars of one cluster, stored beside them as one object. Retention and `latest` depend on all
- * manifests, and this spares a request for each.
+ * A cache of the manifests and sidecars of one cluster, stored beside them as one object. Retention and `latest` depend
+ * on all manifests, and the index saves a request for each.
  *
- * The listing remains the truth: an entry counts only while its object is listed with the same size and time. An index that is
- * missing, outdated or damaged costs requests. It also records which snapshots have passed a check, and that can become untrue
- * without a change in the listing: retention checks some of them again in each run that deletes.
+ * The listing remains the truth: an entry counts only while its object is listed with the same size and time. So an
+ * index that is missing, outdated or damaged only costs requests.
+ *
+ * The index also records which snapshots have passed a check. A snapshot can be damaged without a change in the
+ * listing, so retention checks some snapshots again in each run that deletes.
  */
 export class ManifestIndex {
   readonly #store: ObjectStore;
@@ -64,7 +66,7 @@ export class ManifestIndex {
     this.#stored = this.#entries.size;
   }
 
-  /** The text of a manifest or sidecar, from the index or else from the store. */
+  /** Reads the text of a manifest or sidecar from the index, or from the store if the index lacks it. */
   readonly read = async (key: string, signal: AbortSignal): Promise<string> => {
     const known = this.get(key);
     if (known !== undefined) return known;
@@ -73,7 +75,7 @@ export class ManifestIndex {
     return text;
   };
 
-  /** The text of an entry. */
+  /** Returns the text of an entry, or undefined if the index has none for this key. */
   get(key: string): string | undefined {
     return this.#entries.get(key)?.text;
   }
@@ -98,7 +100,10 @@ export class ManifestIndex {
     this.#entries.delete(key);
   }
 
-  /** Drops the entry of a snapshot that has failed a check. Later runs must not find it in the stored index. */
+  /**
+   * Drops the entry of a snapshot that has failed a check. If the stored index has that entry, it has to be replaced,
+   * so that later runs do not rely on the earlier check.
+   */
   revoke(key: string): void {
     if (this.#entries.get(key)?.isSaved === true) this.#isWrong = true;
     this.forget(key);
@@ -106,7 +111,7 @@ export class ManifestIndex {
 
   /**
    * Compares entries with the objects themselves.
-   * @returns false if one differs or cannot be read. Then the whole index is discarded.
+   * @returns false if an object differs from its entry or cannot be read. The whole index is then discarded.
    */
   async confirm(keys: readonly string[], signal: AbortSignal): Promise<boolean> {
     const differing: string[] = [];
@@ -121,13 +126,13 @@ export class ManifestIndex {
     return differing.length === 0;
   }
 
-  /** Whether a new index would save enough requests, or the stored one is wrong or mostly about deleted backups. */
+  /** Whether a new index would save enough requests, or the stored index is wrong or mostly about deleted backups. */
   get isOutdated(): boolean {
     const entries = [...this.#entries.values()];
     return this.#stored > 2 * entries.length + MIN_BACKUPS || this.#isWorthSaving(entries);
   }
 
-  /** Whether the stored index has a passed check that has failed since. */
+  /** Whether the stored index says that a snapshot has passed a check, although it has failed one since. */
   get isWrong(): boolean {
     return this.#isWrong;
   }
@@ -136,7 +141,7 @@ export class ManifestIndex {
   async save(signal: AbortSignal): Promise<void> {
     const all = [...this.#entries.values()].sort((a, b) => (a.key < b.key ? 1 : -1));
     const entries = entriesThatFit(all);
-    // The entries that never fit must not cause a new index in every run.
+    // If the index is full, only the entries that fit count. The others would otherwise cause a new index in every run.
     if (entries.length < all.length && !this.#isWorthSaving(entries)) return;
     const { indexes = [] } = this.#listing ?? {};
     const last = indexNumber(indexes.at(-1)?.key ?? '', this.#prefix) ?? 0;
@@ -148,7 +153,10 @@ export class ManifestIndex {
     }
   }
 
-  /** A run reads both the manifest and the start of each recent backup, so the two are counted separately. */
+  /**
+   * Whether enough entries are unsaved to justify a new index. A run reads both the manifest and the start of each
+   * recent backup, so these two kinds of entries are counted separately.
+   */
   #isWorthSaving(entries: readonly Entry[]): boolean {
     if (this.#isWrong) return true;
     const unsaved = entries.filter(({ isSaved }) => !isSaved);
@@ -168,28 +176,33 @@ export class ManifestIndex {
 
 const unindent = (text: string): string => text.replace(/\n +/g, '\n');
 
-/** What an index has of one object. It is valid while the store lists the object with this size and time. */
+/**
+ * What an index stores about one object. The entry is valid while the store lists the object with this size and time.
+ */
 export interface IndexEntry {
   readonly key: string;
   readonly bytes: number;
-  /** Milliseconds since 1970, by the store's clock. */
+  /** When the store received the object, in milliseconds since 1970 by the store's clock. */
   readonly modified: number;
-  /** The text of a manifest or sidecar. For a snapshot, the Raft position that it was seen to begin with. */
+  /** The text of a manifest or sidecar. For a snapshot, this is the Raft position that a check found at its start. */
   readonly text: string;
 }
 
-/** Bytes of an index, compressed or not. This is enough for 50,000 backups of a cluster with a few engines. */
+/**
+ * The maximum size of an index in bytes, both compressed and uncompressed. This is enough for 50,000 backups of a
+ * cluster with a few engines.
+ */
 export const MAX_INDEX = 64 * 2 ** 20;
 
 const lineSchema = z.tuple([z.string(), z.int(), z.int(), z.string()]);
 const NEWLINE = 0x0a;
 
-/** An index as it is stored: one JSON array a line, compressed with gzip. */
+/** Formats an index as it is stored: one JSON array on each line, compressed with gzip. */
 export function formatIndex(entries: readonly IndexEntry[]): Buffer {
   return gzipSync(Buffer.concat(entries.map((entry) => Buffer.from(lineOf(entry)))), { level: 1 });
 }
 
-/** The first entries, as many as fit into an index. */
+/** Returns as many of the first entries as fit into an index. */
 function entriesThatFit<T extends IndexEntry>(entries: readonly T[]): T[] {
   let bytes = 0;
   return entries.filter((entry) => (bytes += Buffer.byteLength(lineOf(entry))) <= MAX_INDEX);
@@ -198,7 +211,7 @@ function entriesThatFit<T extends IndexEntry>(entries: readonly T[]): T[] {
 const lineOf = ({ key, bytes, modified, text }: IndexEntry): string =>
   `${JSON.stringify([key, bytes, modified, text])}\n`;
 
-/** The entries of an index; none if it is damaged or has another format. */
+/** Parses the entries of an index. Returns no entries if the index is damaged or has another format. */
 export function parseIndex(body: Buffer): IndexEntry[] {
   let lines: Buffer;
   try {

@@ -1,3 +1,4 @@
+/** Reads and writes manifests, and checks the start of a snapshot against its manifest. */
 import { Failure } from '../../base/failure.ts';
 import { isSameBackup, manifestKey } from '../../archive/keys.ts';
 import { parseManifest, type BackupManifest } from '../../archive/manifest.ts';
@@ -9,13 +10,13 @@ import { parseJson } from '../../base/json.ts';
 import { ArchiveVerifier } from '../../archive/archive.ts';
 import * as z from 'zod';
 
-/** Timeout for writing a manifest, in milliseconds. It is written even after a stop signal, since its snapshot is stored. */
+/** The timeout for writing a manifest. The write ignores a stop signal, since its snapshot is already stored. */
 const WRITE_TIMEOUT = 20_000;
 
 /**
- * The manifest of a backup, or undefined when there is none. Its `key` is always the given one, even if the backup was copied
- * from another prefix: whatever reads or deletes it must not reach the original.
- * @throws {Failure} `not-a-backup` when it cannot be read as one, or belongs to another object
+ * Reads the manifest of a backup, or returns undefined if there is none. The `key` of the result is always the given
+ * one, even if the backup was copied from another prefix, so that no read or deletion reaches the original.
+ * @throws {Failure} `not-a-backup` if the object is no valid manifest, or describes another snapshot
  */
 export async function readManifest(
   read: TextReader,
@@ -40,23 +41,23 @@ export async function readManifest(
   return { ...manifest, key };
 }
 
-/** The error for a snapshot that has no manifest. */
+/** Returns the error for a snapshot that has no manifest. */
 export function missingManifest(key: string): Failure {
   return new Failure('not-a-backup', about(key, 'has no manifest, so it is not a verified backup'), {
     hint: 'The run may have been interrupted before writing it. To verify and use it anyway, give its name and add --without-manifest.',
   });
 }
 
-/** The content of a manifest's object. */
+/** Formats a manifest as it is stored. */
 export function formatManifest(manifest: BackupManifest): string {
   return `${JSON.stringify(manifest, undefined, 2)}\n`;
 }
 
 /**
- * Makes a stored snapshot a backup.
+ * Writes the manifest of a stored snapshot, which makes the snapshot a backup.
  *
- * Another run may have found the object without a manifest and written one in the meantime: that is as good, if it
- * describes the same bytes.
+ * Another run may have found the snapshot without a manifest, and written one in the meantime. That counts as success
+ * if the other manifest describes the same bytes.
  */
 export async function writeManifest(store: ObjectStore, manifest: BackupManifest): Promise<void> {
   const signal = AbortSignal.timeout(WRITE_TIMEOUT);
@@ -94,7 +95,7 @@ export async function requireStart(chunks: AsyncIterable<Buffer>, { raft }: Back
   throw new Failure('not-a-backup', 'the snapshot does not begin with the Raft index of its manifest');
 }
 
-/** The text of `meta.json`, which OpenBao writes first. Reading stops at the next file, after about 1 MiB. */
+/** Reads the text of `meta.json`, the first file in a snapshot. Reading stops at the next file, after about 1 MiB. */
 async function readMeta(chunks: AsyncIterable<Buffer>): Promise<string> {
   const files: string[] = [];
   let meta = '';

@@ -1,3 +1,4 @@
+/** The tests by which the command `check` tries each permission on a store. */
 import { randomBytes } from 'node:crypto';
 import { checkPrefix } from '../../archive/keys.ts';
 import { listUntilShown, type StoreFolder } from './unlisted.ts';
@@ -7,10 +8,12 @@ export const PERMISSIONS = ['write', 'abort', 'read', 'list', 'delete'] as const
 /** One of {@link PERMISSIONS}. */
 export type Permission = (typeof PERMISSIONS)[number];
 
-/** A test for each permission. It resolves to what it saw. */
+/** A test for each permission. Each test resolves to a phrase that says what it saw. */
 export type PermissionTests = Readonly<Record<Permission, () => Promise<string>>>;
 
-/** Tests that share one small object: the first writes it, and the last deletes it. */
+/**
+ * Returns the tests of all permissions. They share one small object, which the first test writes and the last deletes.
+ */
 export function permissionTests(folder: StoreFolder, signal: AbortSignal): PermissionTests {
   const { store, prefix } = folder;
   const key = `${checkPrefix(prefix)}${randomBytes(4).toString('hex')}`;
@@ -33,7 +36,7 @@ export function permissionTests(folder: StoreFolder, signal: AbortSignal): Permi
       return `${bytes} bytes`;
     },
     list: async () => {
-      // The whole folder, as a backup lists it. The object sorts after all backups.
+      // This lists the whole folder, as a backup does. The test object sorts after all backups.
       await listUntilShown(folder, key, signal);
       const limit = store.listingLimit === undefined ? '' : `. ${store.listingLimit}`;
       return `the object is in the list${limit}`;

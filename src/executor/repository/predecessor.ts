@@ -1,4 +1,7 @@
-/** Backups of an earlier cluster with the same name, for reports and for people. */
+/**
+ * Describes the backups of predecessors for reports and messages. A predecessor is an earlier cluster with the same
+ * name, whose backups are still in the folder.
+ */
 import { firstLosses, lossesInOneLine } from '../../api/losses.ts';
 import type { Inventory } from '../../api/report.ts';
 import { acceptsBackup, backupName } from '../../history/acceptance.ts';
@@ -11,7 +14,7 @@ import type { Catalogue, Unusable } from './catalogue.ts';
 import { byPlace, flag, joinWords, sentences, words, type Words } from '../../base/words.ts';
 import { nameOf, nameToRestore } from '../../archive/backup-names.ts';
 
-/** `inventory.predecessor`. */
+/** Summarizes the backups of predecessors for the field `inventory.predecessor` of a report. */
 export function summarizePredecessors(earlier: readonly ListedBackup[], now: Date): Inventory['predecessor'] {
   const newest = newestBackup(earlier, now);
   if (newest === undefined) return undefined;
@@ -20,7 +23,7 @@ export function summarizePredecessors(earlier: readonly ListedBackup[], now: Dat
   return { count: earlier.length, newest: newest.key, finished, ...(clusters > 1 && { clusters }) };
 }
 
-/** The latest backup of each earlier cluster, oldest first. */
+/** Returns the latest backup of each earlier cluster, oldest first. */
 export function latestOfEach(
   predecessors: readonly ListedBackup[],
   { now, before }: LatestQuery,
@@ -30,12 +33,13 @@ export function latestOfEach(
     .sort(byFinish);
 }
 
-/** Earlier clusters that a message names. It has to fit into a report. */
+/** How many earlier clusters a message names. The message has to fit into a report. */
 const NAMED_CLUSTERS = 4;
 
 /**
- * Why `latest` refuses a backup of a rebuilt cluster. After a second loss, the newest earlier cluster is empty too.
- * @param earlier see {@link latestOfEach}
+ * Returns the message that `latest` is ambiguous for a rebuilt cluster. It names several earlier clusters, because
+ * after a second loss the newest of them is empty too.
+ * @param earlier the result of {@link latestOfEach}
  */
 export function ambiguousMessage({ key }: ListedBackup, earlier: readonly ListedBackup[]): Words {
   const named = earlier.slice(0, NAMED_CLUSTERS).map((each) => nameToRestore(each.key));
@@ -49,7 +53,10 @@ export function ambiguousMessage({ key }: ListedBackup, earlier: readonly Listed
 
 type Known = Pick<Catalogue, 'backups' | 'unusable' | 'acceptances'>;
 
-/** The newest backup of an earlier cluster that has only unusable ones, such as archived ones, unless a later backup is accepted. */
+/**
+ * Returns the newest backup of an earlier cluster that has only unusable backups, such as archived ones. Returns
+ * undefined if a later backup is accepted.
+ */
 export function unusablePredecessor(
   { backups, unusable, acceptances }: Known,
   latest: ListedBackup,
@@ -67,7 +74,10 @@ export function unusablePredecessor(
   });
 }
 
-/** Points out an {@link unusablePredecessor}. Without its manifests it is not known whether a person has decided against it, so `latest` only warns. */
+/**
+ * Returns a warning about an {@link unusablePredecessor}. It is no reason to refuse `latest`: without the predecessor's
+ * manifests, it is not known whether a person has decided against it.
+ */
 export function unusablePredecessorNote(
   history: Known,
   latest: ListedBackup,
@@ -82,18 +92,22 @@ export function unusablePredecessorNote(
   );
 }
 
-/** Why a backup beside those of an earlier cluster needs a person, in its output and in its notification. */
+/**
+ * Returns the reason why a backup needs a person's attention if the folder has backups of an earlier cluster. The
+ * backup prints it, and sends it in its notification.
+ */
 export function predecessorAlarm({ newest }: NonNullable<Inventory['predecessor']>): string {
   return `it may be empty by mistake: ${newest} is of an earlier cluster with this name`;
 }
 
-/** Losses that an offer in a sentence names. */
+/** How many losses {@link offerToAccept} names in its sentence. */
 const NAMED_LOSSES = 5;
 
 /**
- * How to give up the data of an earlier cluster; undefined unless {@link mayBeAccepted}. It has the full name of the backup: the
- * operator compares the annotation with names, and a setting outlasts the backup that an ID is looked up by.
- * @param data what the sentence calls that data
+ * Returns the advice on how to give up the data of an earlier cluster, or undefined unless {@link mayBeAccepted} allows
+ * it. The advice has the backup's full name and not its short ID. The operator compares the annotation with names, and
+ * an ID can no longer be looked up once its backup is deleted.
+ * @param data the words that the sentence uses for the earlier cluster's data
  */
 export function offerToAccept(
   verdict: Pick<Verdict, 'latest' | 'doubts' | 'breaks'>,

@@ -1,4 +1,7 @@
-/** The verdict on `latest` as reports have it. Other programs show this, and judge nothing themselves. */
+/**
+ * Converts the verdict on `latest` into the form that reports have. The operator and the plugin display that form, and
+ * do not evaluate the history themselves.
+ */
 import type { ReportedDoubt, ReportedVerdict } from '../../api/report.ts';
 import { Failure } from '../../base/failure.ts';
 import { candidateOf, findCandidates } from '../../history/candidates.ts';
@@ -7,7 +10,10 @@ import type { LatestQuery, Verdict } from '../../history/verdict.ts';
 import type { Catalogue } from './catalogue.ts';
 import { findUnusable, newerUnusable } from './unusable.ts';
 
-/** What `latest` means. If `restore` refuses it: the first reason, and all backups to choose from. */
+/**
+ * Returns the verdict for a report: the backup that `latest` means. If `restore` would refuse that backup, the result
+ * also has the first reason and all candidates.
+ */
 export function verdictOn(
   catalogue: Catalogue,
   query: LatestQuery,
@@ -23,14 +29,17 @@ export function verdictOn(
   ];
   const [doubt] = [...doubts.map(({ reason, alternative }) => ({ reason, alternative })), ...further];
   if (doubt === undefined) return { latest: latest.key };
-  // Of the unusable backups, only one that is dated in the future can be restored by its name.
+  // An unusable backup is a candidate only if it is dated in the future, since only that can be restored by its name.
   const usable = further.filter(({ alternative }) =>
     catalogue.backups.some(({ key }) => key === alternative),
   );
   return { latest: latest.key, doubt, candidates: findCandidates(catalogue, { ...verdict, latest }, usable) };
 }
 
-/** Without a verdict, a reader would take this for the report of an earlier executor, and the backup for `latest`. */
+/**
+ * Returns the verdict for a folder whose only eligible backups are dated in the future. A report without a verdict
+ * would look like that of an earlier executor, and its reader would take such a backup for `latest`.
+ */
 function verdictOnFuture(catalogue: Catalogue, query: LatestQuery): ReportedVerdict | undefined {
   const { key } = newerUnusable(catalogue, undefined, query).find(({ reason }) => reason === 'future') ?? {};
   const backup = catalogue.backups.find((each) => each.key === key);
@@ -40,10 +49,13 @@ function verdictOnFuture(catalogue: Catalogue, query: LatestQuery): ReportedVerd
   return { latest: backup.key, doubt: { reason: 'DatedInFuture' }, candidates };
 }
 
-/** `latest` is refused. The program adds the candidates, since only it knows the command that its user has typed. */
+/**
+ * The error that `latest` is refused. It carries the verdict, from which the command line prints the candidates, since
+ * only the command line knows what the user has typed.
+ */
 export class LatestRefused extends Failure {
   readonly verdict: ReportedVerdict | undefined;
-  /** Whether even a command that only reads cannot take it, because several backups could be meant. */
+  /** Whether several backups could be meant, so that even a command that only reads cannot take `latest`. */
   readonly isAmbiguous: boolean;
 
   constructor(failure: Failure, verdict: ReportedVerdict | undefined, isAmbiguous = false) {
@@ -54,7 +66,7 @@ export class LatestRefused extends Failure {
   }
 }
 
-/** The verdict of a refusal, also of one that another failure quotes. */
+/** Returns the verdict in a {@link LatestRefused}, also if that refusal is the cause of another error. */
 export function verdictIn(error: unknown): ReportedVerdict | undefined {
   if (error instanceof LatestRefused) return error.verdict;
   return error instanceof Error ? verdictIn(error.cause) : undefined;

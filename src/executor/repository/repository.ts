@@ -28,22 +28,22 @@ import { ignoreRefusal, readText } from './small-objects.ts';
 import { findHider, listUntilShown, type StoreFolder } from './unlisted.ts';
 
 /**
- * How much of a snapshot {@link Repository.check} reads: all of it, its start, or its start unless that has passed before and the
- * snapshot is unchanged.
+ * How much of a snapshot {@link Repository.check} reads. `full` reads all of it, and `start` only its start.
+ * `start-once` skips even the start if the snapshot has passed before and is unchanged.
  */
 export type CheckDepth = 'full' | 'start' | 'start-once';
 
 /** How slow a store may be, and whether it still makes progress. */
 export interface StorePace {
-  /** Milliseconds that it may take to list a new object. */
+  /** The milliseconds that the store may take to list a new object. */
   readonly listingWait: number;
-  /** When it last acknowledged bytes of a slow request, by `performance.now()`. */
+  /** When the store last acknowledged bytes of a slow request, by `performance.now()`. */
   readonly lastDelivery?: number;
 }
 
 /**
- * The backups of one cluster in one target. It owns the store: operations read, write and delete only through it. It shares no
- * state with other repositories, so a process can have several.
+ * The backups of one cluster in one target. The repository owns the store, and operations read, write and delete only
+ * through it. It shares no state with other repositories, so one process can have several.
  */
 export class Repository implements AsyncDisposable {
   readonly #store: ObjectStore;
@@ -52,7 +52,11 @@ export class Repository implements AsyncDisposable {
   #cache: ManifestIndex | undefined;
   #listing: Listing | undefined;
 
-  /** @param locate called only when the location is needed: a backup that is named by its key can be read without one */
+  /**
+   * Creates a repository on an open store.
+   * @param locate is called only when the location is needed, since a backup that is named by its key can be read
+   *   without one
+   */
   constructor(store: ObjectStore, locate: () => BackupLocation, pace: StorePace) {
     this.#pace = pace;
     this.#store = store;
@@ -77,22 +81,25 @@ export class Repository implements AsyncDisposable {
     await this.#store[Symbol.asyncDispose]();
   }
 
-  /** Another cluster's backups in the same target. It uses this repository's connections, so do not dispose of it. */
+  /**
+   * Returns the repository of another cluster in the same target. It uses the connections of this repository, so do not
+   * dispose of it.
+   */
   at(location: BackupLocation): Repository {
     return new Repository(this.#store, () => location, this.#pace);
   }
 
-  /** The repository as it is now, if this is a view of its past. Do not dispose of it. */
+  /** The repository in its present state, which differs from this one only under `--as-of`. Do not dispose of it. */
   get live(): Repository {
     return this.#store.live === undefined ? this : new Repository(this.#store.live, this.#locate, this.#pace);
   }
 
-  /** For people: `s3://bucket at https://…`. */
+  /** The location of the store, for messages: `s3://bucket at https://…`. */
   get url(): string {
     return this.#store.location;
   }
 
-  /** Why fewer parts are uploaded at a time than the target asks for. */
+  /** A note on why fewer parts are uploaded at a time than the target asks for, if that is so. */
   get uploadNote(): string | undefined {
     return this.#store.parallel.because;
   }
@@ -107,7 +114,7 @@ export class Repository implements AsyncDisposable {
     return this.#locate();
   }
 
-  /** What all their keys begin with. */
+  /** The prefix that the keys of all these backups begin with. */
   get prefix(): string {
     return clusterPrefix(this.location);
   }
@@ -120,22 +127,24 @@ export class Repository implements AsyncDisposable {
     return (this.#cache ??= new ManifestIndex(this.#store, this.prefix));
   }
 
-  /** Begins the upload of a snapshot. It is no backup until {@link writeManifest}. */
+  /**
+   * Begins the upload of a snapshot. The snapshot is no backup until {@link writeManifest} has written its manifest.
+   */
   begin(key: string, signal: AbortSignal): Promise<Upload> {
     return this.#store.begin(key, signal);
   }
 
-  /** Makes a stored snapshot a backup. */
+  /** Writes the manifest of a stored snapshot, which makes the snapshot a backup. */
   writeManifest(manifest: BackupManifest): Promise<void> {
     return writeManifest(this.#store, manifest);
   }
 
-  /** The manifest of a backup, always read from the store; undefined if there is none. */
+  /** Reads the manifest of a backup from the store, never from the index. Returns undefined if there is none. */
   readManifest(key: string, signal: AbortSignal): Promise<BackupManifest | undefined> {
     return readManifest((name) => readText(this.#store, name, signal), key, signal);
   }
 
-  /** The objects below any prefix of the target, for a search that needs no manifests. */
+  /** Lists the objects below any prefix of the target, for a search that needs no manifests. */
   objectsBelow(
     prefix: string,
     signal: AbortSignal,
@@ -143,7 +152,7 @@ export class Repository implements AsyncDisposable {
     return objectsBelow(this.#store, prefix, signal);
   }
 
-  /** The text of a manifest or sidecar, always read from the store. */
+  /** Reads the text of a manifest or sidecar from the store, never from the index. */
   readText(key: string, signal: AbortSignal): Promise<string> {
     return readText(this.#store, key, signal);
   }
@@ -153,12 +162,12 @@ export class Repository implements AsyncDisposable {
     return (await this.#store.head(key, signal)) !== undefined;
   }
 
-  /** When the store received an object that exists at this moment. */
+  /** Returns when the store received an object, or undefined if the object does not exist at this moment. */
   async storedAt(key: string, signal: AbortSignal): Promise<Date | undefined> {
     return (await this.#store.head(key, signal))?.modified;
   }
 
-  /** The bytes of a snapshot, not verified. */
+  /** Reads the bytes of a snapshot without verifying them. */
   async read(key: string, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
     return (await this.#store.read(key, signal)).chunks;
   }
@@ -173,7 +182,7 @@ export class Repository implements AsyncDisposable {
 
   /**
    * Checks a listed backup against its manifest.
-   * @returns why it failed, or undefined if it passed
+   * @returns why the backup failed the check, or undefined if it passed
    * @throws {Failure} if the store itself fails
    */
   async check(
@@ -197,8 +206,8 @@ export class Repository implements AsyncDisposable {
   }
 
   /**
-   * Lists the backups. Manifests come from the index where it has them, except the newest.
-   * @param stored key of a backup that was just stored
+   * Lists the backups. Manifests come from the index where it has them, but the newest is always read from the store.
+   * @param stored the key of a backup that was just stored, which the listing has to show
    * @throws {Unlisted} if the listing lacks that backup
    */
   async list(signal: AbortSignal, stored?: string): Promise<Catalogue> {
@@ -214,7 +223,7 @@ export class Repository implements AsyncDisposable {
     return listing.objects.size > 0 ? catalogue : { ...catalogue, hider: await this.findHider(signal) };
   }
 
-  /** The key of an object that may hide the whole folder from listings. */
+  /** Returns the key of an object that may hide the whole folder from listings, if there is one. */
   findHider(signal: AbortSignal): Promise<string | undefined> {
     return findHider(this.#folder, signal);
   }
@@ -228,16 +237,18 @@ export class Repository implements AsyncDisposable {
   }
 
   /**
-   * Checks that a backup is still listed at the end of its run. With delete markers, any change can end a listing earlier.
-   * @throws {Unlisted}
+   * Checks that a backup is still listed at the end of its run. In a bucket with delete markers, any change can make
+   * the store end a listing earlier than before.
+   * @throws {Unlisted} if the listing lacks the backup
    */
   async requireStillListed(key: string, signal: AbortSignal): Promise<void> {
     if (this.#store.versions?.isSeen === true) await listUntilShown(this.#folder, key, signal);
   }
 
   /**
-   * Reads the manifests of backups that are about to be used or deleted, if they came from the index.
-   * @returns false if the index was wrong. It is discarded then: list again.
+   * Confirms the manifests of backups that are about to be used or deleted. Those that came from the index are read
+   * again from the store.
+   * @returns false if the index was wrong. The index is then discarded, and the caller has to list again.
    */
   confirm(keys: readonly string[], signal: AbortSignal): Promise<boolean> {
     return this.#index.confirm(keys.map(manifestKey), signal);
@@ -253,14 +264,14 @@ export class Repository implements AsyncDisposable {
     return this.#index.isWrong;
   }
 
-  /** Stores what this run has read, for later runs. */
+  /** Stores what this run has read as a new index, for later runs. */
   saveIndex(signal: AbortSignal): Promise<void> {
     return this.#index.save(signal);
   }
 
   /**
-   * Deletes a backup. The snapshot goes first and its manifest last, so an interrupted deletion leaves a manifest without a
-   * snapshot: that does not count as a backup, and a later run deletes it.
+   * Deletes a backup, the snapshot first and its manifest last. So an interrupted deletion leaves a manifest without a
+   * snapshot, which does not count as a backup, and which a later run deletes.
    */
   async delete(key: string, signal: AbortSignal): Promise<void> {
     await this.#store.delete(key, signal);
@@ -274,7 +285,10 @@ export class Repository implements AsyncDisposable {
     this.#index.forget(manifestKey(key));
   }
 
-  /** The JSON in a sidecar or record; undefined if the last listing lacks it, or it is archived or invalid. */
+  /**
+   * Reads the JSON in a sidecar or record. Returns undefined if the last listing lacks the object, or if the object is
+   * archived or invalid.
+   */
   async readJson<T>(key: string, schema: z.ZodType<T>, signal: AbortSignal): Promise<T | undefined> {
     if (this.#listing?.objects.has(key) !== true) return undefined;
     try {
@@ -312,7 +326,7 @@ export class Repository implements AsyncDisposable {
     return this.remove(sidecarKey(sidecar), signal);
   }
 
-  /** Removes the sidecars that the last listing shows of a backup, unless the credentials may not delete. */
+  /** Removes all sidecars of a backup that the last listing shows, unless the credentials may not delete. */
   async removeSidecarsOf(key: string, signal: AbortSignal): Promise<void> {
     const own = [...this.#listed.listing.sidecars].filter((each) => snapshotKeyOf(each) === key);
     for (const each of own) await this.remove(each, signal);
@@ -324,27 +338,27 @@ export class Repository implements AsyncDisposable {
     return this.#store.abortStaleUploads(prefix, before, signal, (key) => isOwnKey(key, prefix));
   }
 
-  /** Whether an error is about this one object, and not about the store. */
+  /** Whether an error is about the one object with this key, and not about the store. */
   isFaultOfObject(error: unknown, key: string, signal: AbortSignal): Promise<boolean> {
     return isFaultOfObject(error, { store: this.#store, key, signal });
   }
 
-  /** What `prune` has deleted and what was overwritten, as of the last {@link list}. Never rejects. */
+  /** Reads what `prune` has deleted and what was overwritten, as of the last {@link list}. Never rejects. */
   readChanges(now: Date, signal: AbortSignal): Promise<Changes> {
     return readChanges(this.#listed, now, signal);
   }
 
-  /** What has happened to each backup that the bucket has versions of. */
+  /** Reads what has happened to each backup of which the bucket has versions. */
   async readFates(signal: AbortSignal): Promise<Fate[]> {
     return fatesIn((await this.#store.versions?.list(this.prefix, signal)) ?? new Map(), this.prefix);
   }
 
-  /** Records listed backups that `prune` is about to delete. */
+  /** Records which of the listed backups `prune` is about to delete. */
   recordPrune(keys: readonly string[], signal: AbortSignal): Promise<void> {
     return writePruneRecord(this.#listed, keys, signal);
   }
 
-  /** Deletes listed indexes that are outdated, and objects of `check` from before a time. */
+  /** Deletes the outdated indexes in the last listing, and the objects that `check` wrote before a time. */
   deleteLeftovers(before: Date, signal: AbortSignal): Promise<void> {
     return deleteLeftovers(this.#listed, before, signal);
   }
@@ -354,12 +368,12 @@ export class Repository implements AsyncDisposable {
     return { store: this.#store, prefix: this.prefix, listing: this.#listing };
   }
 
-  /** What protects the bucket; undefined for a folder. */
+  /** Reads what protects the bucket against deletions. Returns undefined for a store that is a folder. */
   async protection(signal: AbortSignal): Promise<Protection | undefined> {
     return this.#store.protection?.(signal);
   }
 
-  /** The tests of `check`. */
+  /** Returns the tests by which the command `check` tries each permission on the store. */
   permissionTests(signal: AbortSignal): PermissionTests {
     return permissionTests(this.#folder, signal);
   }

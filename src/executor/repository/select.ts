@@ -1,3 +1,4 @@
+/** Finds the backup that a command asks for: by its key, by its short ID, or as `latest`. */
 import type { ReportedVerdict } from '../../api/report.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
@@ -32,44 +33,49 @@ export const LATEST = 'latest';
 
 const NAME_ONE = words`Name the backup that you want${byPlace({ kubernetes: ' (source.key of an OpenBaoRestore)' })}.`;
 
-/** A backup that a selector has found. */
+/** A backup that {@link selectBackup} has found. */
 export interface SelectedBackup {
   readonly key: string;
-  /** Absent only when `withoutManifest` allowed it. */
+  /** The backup's manifest. It is absent only if `withoutManifest` allowed that, or for a snapshot file without one. */
   readonly manifest?: BackupManifest;
-  /** Only for `latest`. */
+  /** The doubts about the backup. Set only if `latest` was asked for. */
   readonly doubts?: readonly Doubt[];
-  /** Only for `latest` with a doubt. */
+  /** The verdict for the report. Set only if `latest` was asked for and is in doubt. */
   readonly verdict?: ReportedVerdict | undefined;
 }
 
-/** Which backup to use. */
+/** The options that say which backup a command wants, and how it treats doubts. */
 export interface BackupSelector extends LatestQuery {
-  /** Key of an object, a short ID, or {@link LATEST}. */
+  /** The key of an object, a short ID, or {@link LATEST}. */
   readonly wanted: string;
-  /** Also accept an object whose manifest is missing or invalid. */
+  /** Whether to accept a snapshot whose manifest is missing or invalid. */
   readonly withoutManifest: boolean;
-  /** Only warn of a predecessor's backups: for a command that tests the backups of the current cluster. */
+  /**
+   * Whether a predecessor's backups only cause a warning. This is for commands that test the current cluster's backups.
+   */
   readonly ignorePredecessor?: boolean;
   /** Receives warnings that do not prevent the selection. */
   readonly warn?: (warning: Words) => void;
-  /** The error for a doubt about `latest`, for a command that replaces data. Without it, a doubt is a warning. */
+  /** Makes the error for doubts about `latest`, for a command that replaces data. Without it, doubts are warnings. */
   readonly refusal?: ((doubts: readonly Doubt[]) => Failure) | undefined;
-  /** Asks the servers for `raftAddress`. It is called only if the backups are of several sets of servers. */
+  /** Asks the servers for `raftAddress`. It is called only if the backups come from several sets of servers. */
   readonly askRaftAddress?: (() => Promise<string | undefined>) | undefined;
 }
 
-/** One step back in the history of a cluster. */
+/** The next backup to try, on the way from `latest` to older backups. */
 export interface Candidate {
   readonly manifest: ListedBackup;
-  /** Unusable backups between this one and the previous candidate, newest first. The caller has to report them. */
+  /**
+   * The unusable backups between this backup and the one tried before it, newest first. The caller has to report them.
+   */
   readonly skipped: readonly Unusable[];
 }
 
 /**
- * Finds the selected backup. `latest` is the latest, or an error.
- * @throws {Failure} `object-missing`; `not-a-backup` for an object without a manifest; the error of a newer backup that is
- *   unusable; `config` if more than one backup can be meant
+ * Finds the backup that a command asks for. For `latest`, it never falls back to an older backup if a newer one is
+ * unusable.
+ * @throws {Failure} `object-missing`; `not-a-backup` for an object without a manifest; the error of a newer backup that
+ *   is unusable; `config` if more than one backup can be meant
  */
 export async function selectBackup(
   repository: Repository,
@@ -102,9 +108,9 @@ export async function selectBackup(
 }
 
 /**
- * The selected backup and, if that is `latest`, all older ones, newest first. Unlike {@link selectBackup} it
- * continues past unusable backups, and names them.
- * @throws {Failure} as {@link selectBackup} if there is no usable backup at all, or more than one can be meant
+ * Yields the backup that a command asks for. For `latest`, all older backups of that cluster follow, newest first.
+ * Unlike {@link selectBackup}, it continues past unusable backups, and names them in `skipped`.
+ * @throws {Failure} as {@link selectBackup} does, if there is no usable backup at all or more than one can be meant
  */
 export async function* backupsToTry(
   repository: Repository,
@@ -118,7 +124,7 @@ export async function* backupsToTry(
   }
   const history = await listForLatest(repository, selector, signal);
   let next: Candidate | undefined = selectLatest(repository, history, selector);
-  // Never continue with the backups of another cluster.
+  // The search never continues with the backups of another cluster.
   const { id } = next.manifest.cluster;
   let backups = history.backups.filter(({ cluster }) => cluster.id === id);
   while (next !== undefined) {
@@ -129,7 +135,10 @@ export async function* backupsToTry(
   }
 }
 
-/** What speaks against a backup that an error offers: a restore by its key does not warn. */
+/**
+ * Returns warnings about a backup that an error suggests, if a restore has since replaced its data. They have to be
+ * shown with the suggestion, since restoring that backup by its key skips these checks.
+ */
 export function notesOnOffered(history: History, offered: ListedBackup): string[] {
   const next = history.backups.find(
     (each) => each.key > offered.key && isOrdinary(each) && each.cluster.id === offered.cluster.id,
@@ -141,8 +150,8 @@ export function notesOnOffered(history: History, offered: ListedBackup): string[
 }
 
 /**
- * Adds the offer of an older backup to the hint for an unusable one.
- * @param name its ID is enough only if the settings name its folder
+ * Adds the suggestion of an older backup to the hint for an unusable backup.
+ * @param name how the hint names the older backup. A short ID is enough only if the settings name the backup's folder.
  */
 export function olderHint({ key }: BackupManifest, hint?: Words, name: Words = key): Words {
   return sentences(hint, words`The next older backup is ${name}: to use it, name it instead.`);
@@ -156,7 +165,7 @@ async function selectByKey(
   const key = await keyOf(repository, selector.wanted.replace(/^\/+/, ''), signal);
   const manifest = await repository.readManifest(key, signal).catch((error: unknown) => {
     const isInvalid = error instanceof Failure && ['not-a-backup', 'object-archived'].includes(error.code);
-    // Without the permission to list, S3 refuses a request for a missing manifest.
+    // Without the permission to list, S3 reports a missing manifest as forbidden.
     const mayBeMissing =
       selector.withoutManifest && error instanceof Failure && error.code === 'store-forbidden';
     if (!isInvalid && !mayBeMissing) throw error;
@@ -177,7 +186,10 @@ async function selectByKey(
   throw missingManifest(key);
 }
 
-/** The catalogue, in which the manifest of the latest backup was read from the store and not just from the index. */
+/**
+ * Lists the backups, and makes sure that the manifest of the latest one comes from the store and not just from the
+ * index.
+ */
 async function listForLatest(
   repository: Repository,
   query: LatestQuery,
@@ -189,12 +201,14 @@ async function listForLatest(
   return isConfirmed ? catalogue : repository.list(signal);
 }
 
+/** Adds the Raft address of the named servers' leader, if some backup shares no member with the latest one. */
 async function withRaftAddress({ backups }: History, selector: BackupSelector): Promise<BackupSelector> {
   const latest = latestBackup(backups, selector.now, selector);
   const isNeeded = latest !== undefined && backups.some((each) => sharesNoMember(each, latest));
   return isNeeded ? { ...selector, raftAddress: await selector.askRaftAddress?.() } : selector;
 }
 
+/** Returns the latest usable backup for a query, with the newer unusable backups that it skips. */
 function stepBack(history: BackupHistory, query: LatestQuery): Candidate | undefined {
   const manifest = latestBackup(history.backups, query.now, query);
   if (manifest === undefined) return undefined;
@@ -202,7 +216,7 @@ function stepBack(history: BackupHistory, query: LatestQuery): Candidate | undef
   return { manifest, skipped };
 }
 
-/** Finds `latest`, then refuses it or warns, in the order in which the reasons matter. */
+/** Finds `latest`, and then refuses it or warns about it. The most important reasons are checked first. */
 function selectLatest(
   repository: Repository,
   history: Catalogue,
@@ -227,6 +241,10 @@ function selectLatest(
   return { ...found, doubts, verdict };
 }
 
+/**
+ * Warns about backups that do not prevent the selection: of an unusable predecessor, still running, or dated in the
+ * future.
+ */
 function warnOfOthers(
   history: Catalogue,
   found: Candidate,
@@ -245,6 +263,7 @@ function warnOfOthers(
   }
 }
 
+/** Returns the error for a folder in which no backup can be `latest`. */
 function noBackup(repository: Repository, history: BackupHistory, selector: BackupSelector): Failure {
   const { before } = selector;
   const unusable = newerUnusable(history, undefined, selector);
@@ -265,7 +284,11 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
   });
 }
 
-/** A cluster that was created again makes backups of its empty data before the old data is restored. No command takes those in silence. */
+/**
+ * Returns the error that `latest` is ambiguous, if a predecessor has backups that no person has decided against. A
+ * cluster that was created again backs up its empty data before the old data is restored, and no command may take such
+ * a backup silently.
+ */
 function undecided(
   history: Catalogue,
   { latest, predecessors, doubts, breaks }: Verdict,
@@ -285,7 +308,10 @@ function undecided(
   return new Failure('config', message, { hint });
 }
 
-/** The data of a cluster that a restore has replaced with another's is most likely that of an empty successor. */
+/**
+ * Returns the error for a command that only reads, if a restore has since replaced the data of `latest` with that of
+ * another cluster. `latest` is then most likely the backup of an empty successor.
+ */
 function replacedCluster(
   { latest, doubts }: Verdict,
   { ignorePredecessor, refusal }: BackupSelector,
@@ -293,14 +319,14 @@ function replacedCluster(
   const doubt = doubts.find(({ isReplaced }) => isReplaced);
   if (doubt === undefined || ignorePredecessor === true || refusal !== undefined) return undefined;
   const choices = [doubt.alternative, latest?.key].filter((key) => key !== undefined);
-  // The message has IDs, which `source.key` does not take.
+  // The message has short IDs, but `source.key` of an OpenBaoRestore needs a full name.
   const fullNames = byPlace({ kubernetes: ` Their full names: ${choices.join(' and ')}` });
   return new Failure('config', `${doubt.message}, which is of another cluster`, {
     hint: words`${NAME_ONE}${fullNames}`,
   });
 }
 
-/** An error offers this backup, and a restore by its key does not warn. */
+/** Warns about a suggested backup now, since restoring it by its key skips these checks. */
 function warnOfOffered(history: Catalogue, offered: ListedBackup, selector: BackupSelector): void {
   for (const note of notesOnOffered(history, offered)) selector.warn?.(note);
   const newer = newerUnusable(history, offered, selector).find(

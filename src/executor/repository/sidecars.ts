@@ -1,13 +1,19 @@
+/**
+ * The names of sidecars, and the rule for marks of damage. A sidecar is a small object beside a backup, whose key is
+ * the backup's key with a suffix.
+ */
 import type { ObjectInfo } from '../../stores/store.ts';
 
 /**
- * Small objects next to a backup, named by these suffixes.
- * - `keep`: it is the last good one before a break. A listing shows this even after a lifecycle rule has archived the manifest.
- * - `replaced`, `replacing`, `revised`: 0.2.0 has recorded a restore that followed it.
- * - `restored`: it was restored. Only the time at which the store received this mark counts.
- * - `counts`: its contents per engine, which a manifest of an earlier release lacks.
- * - `lasting`: its contents with the counts of what lasts. Earlier executors take a backup with `counts` for one of 0.1.0, and keep less.
- * - `damaged`: it has failed a verification. Numbered findings may follow: see {@link markOf}.
+ * The suffixes of sidecars, and what each says about its backup.
+ * - `keep`: the backup is the last good one before a break. A listing shows this even after a lifecycle rule has
+ *   archived the manifest.
+ * - `replaced`, `replacing`, `revised`: a restore by 0.2.0 followed the backup.
+ * - `restored`: the backup was restored. Only the time at which the store received this mark counts.
+ * - `counts`: the backup's counts for each engine, which a manifest of an earlier release lacks.
+ * - `lasting`: the backup's counts including the lasting ones. This is a separate suffix because earlier executors take
+ *   a backup with `counts` for one of 0.1.0, and then keep less.
+ * - `damaged`: the backup has failed a verification. Numbered findings may follow: see {@link findDamageMark}.
  */
 const SIDECARS = [
   'keep',
@@ -20,10 +26,10 @@ const SIDECARS = [
   'damaged',
 ] as const;
 
-/** Matches the suffix of any sidecar, without its dot. */
+/** The source of a regular expression that matches the suffix of any sidecar, without its dot. */
 export const SIDECAR_KINDS = `${SIDECARS.join('|')}|(?:intact|damaged)-\\d+`;
 
-/** The marks by which 0.2.0 records a restore. */
+/** The suffixes of the marks by which 0.2.0 records a restore. */
 export const RECORDS = ['revised', 'replaced', 'replacing'] as const;
 
 /** One sidecar of the backup with this key. */
@@ -32,16 +38,22 @@ export interface Sidecar {
   readonly kind: (typeof SIDECARS)[number] | `${'intact' | 'damaged'}-${number}`;
 }
 
-/** The key of a sidecar. */
+/** Returns the key of a sidecar. */
 export const sidecarKey = ({ key, kind }: Sidecar): string => `${key}.${kind}`;
 
 /** The mark of a damaged backup, as a listing shows it. */
 export interface DamageMark {
-  /** Whether the store received the snapshot after the last finding. That proves nothing: a move of the bucket changes all times. */
+  /**
+   * Whether the store received the snapshot after the last finding. That does not prove a repair, because a move of the
+   * bucket changes all times.
+   */
   readonly isStoredAgain: boolean;
 }
 
-/** The findings that may have a number. If two runs have written the same one at once, the last of these counts. */
+/**
+ * Returns the sidecars that the finding with this number can be. A finding is the result of a verification. If two runs
+ * have written different findings with one number, the last in this list counts.
+ */
 export function findingsAt(key: string, number: number): Sidecar[] {
   if (number === 0) return [{ key, kind: 'damaged' }];
   return [
@@ -50,16 +62,18 @@ export function findingsAt(key: string, number: number): Sidecar[] {
   ];
 }
 
-/** Whether a finding is that its backup is damaged. */
+/** Whether a finding says that its backup is damaged. */
 export function saysDamaged(finding: Sidecar | undefined): finding is Sidecar {
   return finding?.kind.startsWith('damaged') === true;
 }
 
 /**
- * The mark of a backup among the objects of a listing; undefined if it has none, or that has ended.
+ * Finds a backup's mark of damage among the objects of a listing. Returns undefined if the backup has no mark, or if a
+ * later finding has ended the mark.
  *
- * A backup that fails a verification gets the sidecar `.damaged`. Credentials that may not delete can neither remove nor replace it, so
- * they add their later findings: `.intact-1`, `.damaged-2` and so on, without gaps. The last finding counts, and none without `.damaged`.
+ * A backup that fails a verification gets the sidecar `.damaged`. Credentials that may not delete can neither remove
+ * nor replace that sidecar, so they add their later findings: `.intact-1`, `.damaged-2` and so on, without gaps. The
+ * last finding counts. Without `.damaged`, no numbered finding counts.
  */
 export function markOf(key: string, objects: ReadonlyMap<string, ObjectInfo>): DamageMark | undefined {
   let last: Sidecar | undefined;

@@ -1,14 +1,17 @@
+/** Reads small objects into memory, and handles the refusal of optional writes. */
 import { Failure } from '../../base/failure.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { about } from '../../archive/backup-names.ts';
 
-/** A manifest is about 1 kB; a much larger object is something else. */
+/**
+ * The maximum size of a manifest or sidecar in bytes. A manifest has about 1 kB, so a much larger object is not one.
+ */
 const MAX_MANIFEST = 64 * 1024;
 
 /** Reads the text of a manifest or sidecar, from the store or from a cache. */
 export type TextReader = (key: string, signal: AbortSignal) => Promise<string>;
 
-/** The text of a manifest or sidecar. */
+/** Reads the text of a manifest or sidecar from the store. */
 export async function readText(store: ObjectStore, key: string, signal: AbortSignal): Promise<string> {
   return (await readSmall(store, key, MAX_MANIFEST, signal)).toString('utf8');
 }
@@ -31,7 +34,10 @@ export async function readSmall(
   return Buffer.concat(parts);
 }
 
-/** For optional writes and deletions: rethrows an error, unless the object exists already or the credentials lack the permission. */
+/**
+ * Rethrows an error, unless it says that the object exists already or that the credentials lack the permission. This is
+ * for writes and deletions that are optional.
+ */
 export function ignoreRefusal(error: unknown): void {
   if (!(error instanceof Failure && ['object-exists', 'store-forbidden'].includes(error.code))) throw error;
 }

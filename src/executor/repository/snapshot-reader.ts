@@ -1,3 +1,4 @@
+/** Reads snapshots that other tools or people have saved, from a store or from files on this machine. */
 import { pipeline, Readable } from 'node:stream';
 import { constants, createGunzip, gunzipSync } from 'node:zlib';
 import { borrow } from '../../base/borrow.ts';
@@ -17,7 +18,9 @@ import { about } from '../../archive/backup-names.ts';
 
 /** Reads snapshots by their keys or paths. */
 export interface SnapshotReader extends Pick<Repository, 'url' | 'verify'> {
-  /** With `borrowed` it is faster, but each chunk is valid only until the next one is requested. */
+  /**
+   * Reads the bytes of a snapshot. `borrowed` is faster, but each chunk is then valid only until the next is requested.
+   */
   readonly read: (
     key: string,
     signal: AbortSignal,
@@ -25,12 +28,13 @@ export interface SnapshotReader extends Pick<Repository, 'url' | 'verify'> {
   ) => Promise<AsyncIterable<Buffer>>;
 }
 
-/** Packed bytes that contain the first tar headers, even after a long file name in the gzip header. */
+/** How many compressed bytes contain the first tar headers, even after a long file name in the gzip header. */
 const HEAD_BYTES = 2_048;
 
 /**
- * Reads snapshots that others have saved: also one that a script has gzipped again, as if it had not, and what else a server takes. A
- * file of another kind fails with `snapshot-unproven`, and what it is, before any of it is passed on.
+ * Wraps a source so that it reads snapshots that others have saved. A snapshot that a script has gzipped again is
+ * unpacked once, and the verification accepts what a server would accept. A file of another kind fails with
+ * `snapshot-unproven`, and a message that names its kind, before any of its bytes are passed on.
  */
 export function unwrapping(source: Pick<SnapshotReader, 'url' | 'read'>): SnapshotReader {
   const read: SnapshotReader['read'] = async (key, signal, options) => {
@@ -52,14 +56,14 @@ export function unwrapping(source: Pick<SnapshotReader, 'url' | 'read'>): Snapsh
 
 /** A stream whose beginning is known. */
 interface Peeked {
-  /** Its first bytes, unpacked if it is gzip data. */
+  /** The first bytes of the stream, decompressed if they are gzip data. */
   readonly head: Buffer;
-  /** The whole stream, which has to be read unless it is closed. */
+  /** The whole stream, including its beginning. The caller has to read it to its end, or to call `close`. */
   readonly chunks: AsyncIterable<Buffer>;
   readonly close: () => Promise<unknown>;
 }
 
-/** Looks into a stream. */
+/** Reads the beginning of a stream without consuming it. */
 export async function peek(source: AsyncIterable<Buffer>): Promise<Peeked> {
   const rest = source[Symbol.asyncIterator]();
   let first = Buffer.alloc(0);
@@ -89,18 +93,18 @@ function unpackStart(packed: Buffer): Buffer {
   try {
     return gunzipSync(packed, { finishFlush: constants.Z_SYNC_FLUSH });
   } catch {
-    // The verification names the fault.
+    // The error is ignored here, because the verification reports it later.
     return Buffer.alloc(0);
   }
 }
 
 async function* gunzip(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  // A source may reuse its buffer, while the stream reads ahead.
+  // The chunks are copied, because a source may reuse its buffer while the stream reads ahead.
   async function* copies(): AsyncGenerator<Buffer> {
     for await (const chunk of chunks) yield Buffer.from(chunk);
   }
   try {
-    // Errors destroy the last stream, and so end the iteration.
+    // The callback can ignore errors, because they also destroy the last stream, and so end the iteration.
     yield* pipeline(Readable.from(copies(), { objectMode: false }), createGunzip(), () => undefined);
   } catch (error) {
     if (error instanceof Failure || !String((error as NodeJS.ErrnoException).code).startsWith('Z_'))
@@ -109,10 +113,10 @@ async function* gunzip(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   }
 }
 
-/** Bytes that are read at a time. */
+/** How many bytes of a file are read at a time. */
 const READ_SIZE = 256 * 1024;
 
-/** Reads the snapshots on this machine. Their keys are their paths. */
+/** Returns a reader for the snapshots on this machine. Their keys are their paths. */
 export function fileReader(): SnapshotReader {
   return unwrapping({ url: 'this machine', read: (path, signal) => Promise.resolve(chunksOf(path, signal)) });
 }
@@ -127,8 +131,8 @@ async function* chunksOf(path: string, signal: AbortSignal): AsyncGenerator<Buff
 }
 
 /**
- * A snapshot on this machine, with its manifest if that was downloaded too.
- * @throws {Failure} `object-missing`; `config` for a folder or a pipe, or if it may not be read
+ * Selects a snapshot file on this machine, with its manifest if that was downloaded too.
+ * @throws {Failure} `object-missing`; `config` for a folder or a pipe, or if the file may not be read
  */
 export async function selectFile(path: string, warn?: (warning: Words) => void): Promise<SelectedBackup> {
   const found = await stat(path).catch((error: unknown) => {

@@ -1,4 +1,7 @@
-/** A run whose backup the store does not list writes its key to a fixed name, which needs no listing to be found. */
+/**
+ * The note about a backup that the store has accepted but does not list. The run writes that backup's name to an object
+ * with a fixed key, so that `latest` can find it without a listing.
+ */
 import * as z from 'zod';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
@@ -8,17 +11,17 @@ import type { Repository } from './repository.ts';
 
 const noteSchema = z.object({ name: z.string() });
 
-/** Notes a backup that is stored but not listed. Never rejects: the run fails anyway. */
+/** Writes the note for a backup that is stored but not listed. It never rejects, because the run fails anyway. */
 export async function noteUnlisted(repository: Repository, key: string, signal: AbortSignal): Promise<void> {
   const note = unlistedKey(repository.prefix);
   const name = key.slice(repository.prefix.length);
   try {
-    // A run that is killed between the two requests leaves no note.
+    // A note that is still true stays, because a run that is killed between removing and adding would leave no note.
     if (await isNoteStillTrue(repository, signal)) return;
     await repository.remove(note, signal);
     await repository.add(note, JSON.stringify({ name }), signal);
   } catch {
-    // Credentials that may not delete leave the first note.
+    // With credentials that may not delete, the first note stays.
   }
 }
 
@@ -32,8 +35,8 @@ async function isNoteStillTrue(repository: Repository, signal: AbortSignal): Pro
 }
 
 /**
- * Checks that no run has noted a backup that exists, is newer than the selected one, and is missing from the listing.
- * @throws {Failure} `store-failed`, naming both
+ * Checks that the note names no backup that exists, is newer than the selected backup, and is missing from the listing.
+ * @throws {Failure} `store-failed`, with the names of both backups
  */
 export async function requireWholeListing(
   repository: Repository,
@@ -55,9 +58,10 @@ export async function requireWholeListing(
   });
 }
 
+/** Reads the key of the backup that the note names. Returns undefined if there is no valid note. */
 async function notedKey(repository: Repository, signal: AbortSignal): Promise<string | undefined> {
   const text = await repository.readText(unlistedKey(repository.prefix), signal).catch((error: unknown) => {
-    // Where a policy allows to list only the folder, S3 refuses the request for a missing object.
+    // If a bucket policy allows listing only the folder, S3 reports a missing object as forbidden.
     if (!['object-missing', 'store-forbidden', 'object-archived'].includes(asFailure(error).code))
       throw error;
     return '';

@@ -1,3 +1,4 @@
+/** Waits until the store lists a new object, and finds the cause if it never does. */
 import { Failure } from '../../base/failure.ts';
 import { folderNames } from '../../base/paths.ts';
 import { sleep } from '../../base/time.ts';
@@ -9,7 +10,10 @@ import { listObjects, type Listing } from './listing.ts';
 import { words, field, flag, byPlace, type Words } from '../../base/words.ts';
 import { about } from '../../archive/backup-names.ts';
 
-/** The store has accepted an object, but does not list it. Whatever relies on a listing would miss backups. */
+/**
+ * The error that the store has accepted an object but does not list it. Whatever relies on a listing would miss
+ * backups.
+ */
 export class Unlisted extends Failure {
   constructor(key: string, cause: string, hint: Words) {
     super('store-failed', about(key, `is stored, but the store does not list it${cause}`), {
@@ -22,16 +26,16 @@ export class Unlisted extends Failure {
 export interface StoreFolder {
   readonly store: ObjectStore;
   readonly prefix: string;
-  /** Milliseconds that the store may take to list a new object. */
+  /** The milliseconds that the store may take to list a new object. */
   readonly listingWait: number;
 }
 
-/** Milliseconds before the second listing. Each further pause is as long as all before it, up to the longest. */
+/** The pauses between listings. After the first, each pause is as long as the whole wait so far, up to the longest. */
 const PAUSE = { first: 500, longest: 8_000 };
 
 /**
- * Lists a folder until it shows a backup or an object of `check` that was just stored.
- * @throws {Unlisted} with the cause that the store shows
+ * Lists a folder until the listing shows a backup, or a test object of `check`, that was just stored.
+ * @throws {Unlisted} after `listingWait`, with the cause as far as the store shows it
  */
 export async function listUntilShown(
   folder: StoreFolder,
@@ -53,7 +57,10 @@ function shows({ objects, probes }: Listing, key: string): boolean {
   return (objects.has(key) && objects.has(manifestKey(key))) || probes.some((probe) => probe.key === key);
 }
 
-/** Whether a later run has deleted a backup in favour of its own, which is listed. One from the future was listed long ago. */
+/**
+ * Whether a later run has deleted the backup `key` in favour of its own backup, which is listed. A backup that is dated
+ * in the future does not count as such, since it may have been listed long ago.
+ */
 async function isReplaced(
   store: ObjectStore,
   listing: Listing,
@@ -67,6 +74,7 @@ async function isReplaced(
   return hasLater && (await exists(store, key, signal)) === false;
 }
 
+/** Finds out why the store does not list an object, and returns the error with the fitting hint. */
 async function explain(folder: StoreFolder, key: string, signal: AbortSignal): Promise<Unlisted> {
   const { store, listingWait } = folder;
   const hider = await findHider(folder, signal);
@@ -88,7 +96,10 @@ async function explain(folder: StoreFolder, key: string, signal: AbortSignal): P
   return new Unlisted(key, `${waited}, except by its own name`, hint);
 }
 
-/** The key of an object that has the name of a folder, or of one above it. MinIO then lists nothing below that name. */
+/**
+ * Returns the key of an object that has the same name as the cluster's folder, or as a folder above it. MinIO lists
+ * nothing below the name of such an object.
+ */
 export async function findHider(
   { store, prefix }: Pick<StoreFolder, 'store' | 'prefix'>,
   signal: AbortSignal,
@@ -97,25 +108,26 @@ export async function findHider(
   for (const key of folderNames(prefix).reverse()) {
     const found = await store.head(key, signal).catch(() => signal.throwIfAborted());
     if (!found) continue;
-    // SeaweedFS shows each folder as an empty object, but does not list that. The smallest policy does not allow this list.
+    // An empty object may be just a folder: SeaweedFS shows each folder as one, but does not list it. So a listing
+    // decides, or the kind of store if the bucket policy does not allow that listing.
     if (found.bytes > 0 || ((await isListedAlone(store, key, signal)) ?? store.showsFolders !== true))
       return key;
   }
   return undefined;
 }
 
-/** What to do about the result of {@link findHider}. */
+/** Returns the hint for an object that {@link findObjectShadowingPrefix} has found. */
 export function hiderHint(key: string): string {
   return `The object ${key} has the name of a folder, and on MinIO that hides all backups below it: move that one object away.`;
 }
 
-/** What to do about a folder in which no backup is listed. */
+/** Returns the hint for a folder in which no backup is listed. */
 export function hintForEmpty({ hider }: { readonly hider?: string | undefined }): Words {
   if (hider !== undefined) return hiderHint(hider);
   return words`Check ${flag('path-prefix')}, ${flag('namespace')} and ${flag('cluster')}.`;
 }
 
-/** Undefined if the store does not say. */
+/** Whether an object exists. Returns undefined if the request fails. */
 function exists(store: ObjectStore, key: string, signal: AbortSignal): Promise<boolean | undefined> {
   return store.head(key, signal).then(
     (found) => found !== undefined,
@@ -126,7 +138,10 @@ function exists(store: ObjectStore, key: string, signal: AbortSignal): Promise<b
   );
 }
 
-/** Nothing has asked for this list before, so no cache has it. Undefined if the store does not say. */
+/**
+ * Whether a listing with the object's own key as its prefix shows the object. No cache has that listing, because it was
+ * never requested before. Returns undefined if the request fails.
+ */
 async function isListedAlone(
   store: ObjectStore,
   key: string,

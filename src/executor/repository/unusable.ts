@@ -1,3 +1,4 @@
+/** Finds the unusable backups that are newer than the selected one, so that no command takes older data silently. */
 import { Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { ListedBackup } from '../../history/backup.ts';
@@ -7,27 +8,30 @@ import { isFuture, latestBackup, type LatestFilter } from '../../history/latest.
 import { about, nameToRestore } from '../../archive/backup-names.ts';
 import { words } from '../../base/words.ts';
 
-/** The part of a catalogue that is needed here. Snapshots that were adopted since may be in both lists. */
+/** The part of a catalogue that this file needs. A snapshot that was adopted after the listing may be in both lists. */
 export type BackupHistory = Pick<Catalogue, 'backups' | 'unusable' | 'hider'>;
 
-/** Milliseconds after an upload in which its run may still verify it and write the manifest. */
+/** How long after an upload its run may still be verifying the snapshot and writing the manifest. */
 const MANIFEST_DUE = 15 * 60_000;
-/** Milliseconds after which a run has ended. A snapshot that started earlier and was stored just now is a copy. */
+/** The time after which any run has ended. A snapshot that started longer ago and was stored just now is a copy. */
 export const LONGEST_RUN = 6 * 60 * 60_000;
 
-/** `inventory.unusable`: the key of the newest unusable backup that is newer than the latest usable one. */
+/**
+ * Returns the key of the newest unusable backup that is newer than the latest usable one, for the field
+ * `inventory.unusable` of a report.
+ */
 export function findUnusable(history: BackupHistory, query: LatestQuery): string | undefined {
   const latest = latestBackup(history.backups, query.now, query);
   return newerUnusable(history, latest, query).find((each) => !mayBeRunning(each, query.now))?.key;
 }
 
-/** Whether a snapshot has no manifest only because its run has not ended yet. */
+/** Whether a snapshot may lack its manifest only because its run has not ended yet. */
 export function mayBeRunning({ key, reason, stored }: Unusable, now: Date): boolean {
   const age = (time = stored): number => now.getTime() - time.getTime();
   return reason === 'no-manifest' && age() < MANIFEST_DUE && age(parseObjectKey(key)?.time) < LONGEST_RUN;
 }
 
-/** The backups that are dated in the future. They are never the latest. */
+/** Returns the backups that are dated in the future, as unusable ones. They are never `latest`. */
 export function futureBackups(backups: readonly ListedBackup[], now: Date): Unusable[] {
   return backups
     .filter(({ finished }) => isFuture(finished, now))
@@ -38,7 +42,7 @@ export function futureBackups(backups: readonly ListedBackup[], now: Date): Unus
     });
 }
 
-/** What would be the latest backup instead of `selected` if it were usable. The newest comes first. */
+/** Returns the unusable backups that would be `latest` instead of `selected` if they were usable, newest first. */
 export function newerUnusable(
   history: BackupHistory,
   selected: ListedBackup | undefined,
@@ -53,7 +57,7 @@ export function newerUnusable(
       const parts = parseObjectKey(key);
       if (parts === undefined || parts.kind === 'pre-restore') return false;
       if (isForeign(parts.clusterId, manifests.get(key))) return false;
-      // A date in the future is no evidence of the order. The store's clock and the Raft log are.
+      // A date in the future says nothing about the order, so the store's clock and the Raft log decide instead.
       const isMisdated = reason === 'future' || isFuture(parts.time, now);
       if (before !== undefined && (isMisdated ? stored : parts.time) >= before) return false;
       if (selected === undefined) return true;
@@ -67,7 +71,10 @@ function mayHaveNewerData(stored: Date, manifest: ListedBackup | undefined, sele
   return manifest?.cluster.id !== selected.cluster.id || manifest.raft.index > selected.raft.index;
 }
 
-/** A cluster that has its own backups ignores those that are known to be of another origin. */
+/**
+ * Returns a test for whether a backup is known to belong to another origin. A cluster ignores such backups once it has
+ * backups of its own.
+ */
 function foreignTest(
   backups: readonly ListedBackup[],
   selected: ListedBackup | undefined,

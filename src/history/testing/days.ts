@@ -1,18 +1,19 @@
+/** Short histories for tests, with one backup a day. A backup is written as its list of engines, such as `a:9 b:90`. */
 import type { BreakMark } from '../history.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
 import { type RetentionPlan } from '../retention.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
 import { type MarkedBackup, type RestoreMark, marksAfter, planWithMarks } from './past.ts';
 
-/** Milliseconds. */
+/** The length of a day. */
 export const DAY = 24 * 3_600_000;
-/** The key of the backup of a day. */
+/** Returns the key of the backup of a day. */
 export const keyOf = (day: number): string => `ns/bao/${String(day).padStart(2, '0')}`;
 
-/** A backup with these engines and 36 other entries, or with other changes. */
+/** The backup of one day: its list of engines, or the fields in which it differs from the default manifest. */
 export type Day = string | Partial<MarkedBackup>;
 
-/** The counts of a backup with these engines. */
+/** Returns the counts of a backup that has these engines and 36 other entries. */
 export function contentsOf(engines: string, certificates = 0): NonNullable<BackupManifest['contents']> {
   const counts = engines
     .split(' ')
@@ -26,7 +27,7 @@ export function contentsOf(engines: string, certificates = 0): NonNullable<Backu
   };
 }
 
-/** Makes one backup a day with `maxCount: 2`. Returns the days that are left, and the last hold. */
+/** Makes one backup a day, and applies `maxCount: 2` after each. Returns the days that are left, and the last hold. */
 export function run(
   days: readonly Day[],
   accepted?: number,
@@ -61,15 +62,15 @@ export function run(
   return { kept: manifests.map(({ raft }) => raft.index), held: last?.held, keptLosses: last?.keptLosses };
 }
 
-/** The same day several times. */
+/** Returns a list that has the same backup for several days. */
 export const times = (count: number, day: Day): Day[] => Array<Day>(count).fill(day);
 
-/** A pre-restore backup whose restore failed, or was not recorded. */
+/** Returns a pre-restore backup whose restore failed, or was not recorded. */
 export const attempt = (engines: string): Partial<MarkedBackup> => ({
   kind: 'pre-restore',
   contents: contentsOf(engines),
 });
-/** A pre-restore backup that was followed by the restore of the backup of a day. */
+/** Returns a pre-restore backup with the mark by which 0.2.0 records that the backup of `day` was restored after it. */
 export const restore = (
   engines: string,
   day: number,
@@ -91,7 +92,7 @@ export const refilled: Day = {
   source: { role: 'leader', address: 'here (10.0.0.1)' },
 };
 
-/** A backup from the server with this address. */
+/** Returns a backup from the server with this address. */
 export const from = (address: string, engines: string): Day => ({
   contents: contentsOf(engines),
   source: { role: 'leader', address },

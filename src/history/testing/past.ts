@@ -1,3 +1,4 @@
+/** Builds histories and retention plans for tests, from backups that carry the marks of their restores. */
 import type { ListedBackup } from '../backup.ts';
 import { addRestoresOfMarks, type Replaced } from '../earlier-releases.ts';
 import { EMPTY_PAST, timeOfRestore, type BreakMark, type History, type Past } from '../history.ts';
@@ -9,7 +10,7 @@ export type RestoreMark = Replaced & { readonly raftIndex?: number; readonly rep
 /** A backup, with the mark of the restore that followed it. */
 export type MarkedBackup = ListedBackup & { readonly replacedBy?: RestoreMark | undefined };
 
-/** The history of some backups, with the restores of their marks. */
+/** Returns the history of some backups, including the restores that their marks show. */
 export function historyOf(backups: readonly MarkedBackup[], past: Partial<Past> = {}): History {
   const marks = backups.map((backup) => {
     const { key, replacedBy: content, finished, stored = finished } = backup;
@@ -22,7 +23,7 @@ export function historyOf(backups: readonly MarkedBackup[], past: Partial<Past> 
   return { ...EMPTY_PAST, ...past, restores, backups };
 }
 
-/** What a test gives {@link planWithMarks}. */
+/** The input of {@link planWithMarks}. */
 export type GivenBackups = Omit<StoredBackups, 'past' | 'manifests'> &
   Partial<Past> & { readonly manifests: readonly MarkedBackup[] };
 
@@ -33,7 +34,7 @@ export function planWithMarks(given: GivenBackups, policy: RetentionPolicy, now:
   return planRetention({ ...given, past: historyOf(stored, { restores, acceptances, marks }) }, policy, now);
 }
 
-/** The marks that a store has after a plan was carried out. Each is written once. */
+/** Returns the marks that a store has after a plan was carried out. A mark that exists already is not written again. */
 export function marksAfter(
   { breaks = [], withLostData = [] }: RetentionPlan,
   before: readonly BreakMark[],

@@ -1,3 +1,4 @@
+/** Generates years of backups for the test of retention over long periods. */
 import type { Random } from '../../base/testing/oracle.ts';
 import { objectKey, type BackupKind } from '../../archive/keys.ts';
 import { type RetentionPlan, type RetentionPolicy } from '../retention.ts';
@@ -5,12 +6,12 @@ import { contentsOf, DAY } from './days.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
 import { type MarkedBackup, planWithMarks } from './past.ts';
 
-/** Milliseconds. */
+/** The length of an hour. */
 export const HOUR = DAY / 24;
 const YEAR = 365 * DAY;
 const LOCATION = { pathPrefix: '', namespace: 'default', cluster: 'bao', clusterId: aManifest().cluster.id };
 
-/** A backup, with the real time and that of the store in milliseconds. */
+/** A generated backup, with its real time in milliseconds since 1970 and the time by the store's clock. */
 export interface Simulated {
   manifest: MarkedBackup;
   readonly time: number;
@@ -21,17 +22,17 @@ export interface Simulated {
 /** Whether retention has to be held after a backup. */
 type Hold = 'none' | 'possible' | 'due';
 
-/** Years of backups with gaps, clock faults, losses and restores, pruned after each one. */
+/** A history of several years with gaps, clock faults, losses and restores. Retention runs after each backup. */
 export class Years {
   /** Every backup that was ever made. */
   readonly all: Simulated[] = [];
-  /** Those that are left. */
+  /** The backups that retention has left. */
   kept: Simulated[] = [];
   accepted: string | undefined;
   readonly events = { gaps: 0, faults: 0, restores: 0, losses: 0 };
   readonly #random: Random;
   readonly #policy: RetentionPolicy;
-  /** Milliseconds between two backups. */
+  /** The milliseconds between two backups. */
   readonly #step: number;
   /** The clock that is sometimes wrong. */
   readonly #faulty: 'executor' | 'store';
@@ -46,7 +47,10 @@ export class Years {
     this.#faulty = random.pick(['executor', 'store']);
   }
 
-  /** @throws Error if retention is held without a loss, or not held after one */
+  /**
+   * Makes backups for a number of years.
+   * @throws Error if retention is held without a loss, or is not held after one
+   */
   run(years: number): void {
     const random = this.#random;
     const end = this.#time + years * YEAR;
@@ -61,11 +65,11 @@ export class Years {
       this.#backUp(perYear(4) ? 'pre-upgrade' : 'scheduled');
       events.find(([count]) => perYear(count))?.[1]();
     }
-    // The limits count from a clock that is right again.
+    // The history ends with backups by a correct clock, from which the limits count.
     for (let runs = 0; runs < 30; runs += 1) this.#backUp('scheduled');
   }
 
-  /** The plan for some of the backups, as the last run would make it. */
+  /** Returns the plan for some of the backups, as the last run would make it. */
   planFor(backups: readonly Simulated[]): RetentionPlan {
     const manifests = backups.map(({ manifest }) => manifest);
     const modified = new Map(backups.map(({ manifest, stored }) => [manifest.key, stored]));
@@ -97,12 +101,13 @@ export class Years {
       this.#backUp('scheduled', this.#skew < 0 ? 'possible' : 'none');
     const wasBehind = this.#skew < 0;
     this.#skew = 0;
-    // That looks like a Raft log that went back in a bucket that was then moved, so a person has to accept it.
+    // A clock that was behind looks like a Raft log that went back in a bucket that was then moved, so a person has to
+    // accept the next backup.
     const { manifest } = this.#backUp('scheduled', wasBehind ? 'possible' : 'none');
     if (wasBehind) this.accepted = manifest.key;
   }
 
-  /** An engine loses most of its entries. A few backups later, that is accepted or undone. */
+  /** Lets an engine lose most of its entries. A few backups later, the loss is accepted or undone by a restore. */
   #lose(): void {
     const good = this.#backUp('scheduled');
     this.events.losses += 1;
@@ -139,7 +144,7 @@ export class Years {
     const plan = this.planFor(this.kept);
     if (hold !== 'possible' && (plan.held !== undefined) !== (hold === 'due'))
       throw new Error(`after ${manifest.key}: ${plan.held?.message ?? 'no hold'}`);
-    // As in a real run: the backup that is about to be restored may exceed the limits.
+    // As in a real run, a pre-restore backup deletes nothing, since the backup to be restored may exceed the limits.
     const deleted = new Set(kind === 'pre-restore' ? [] : plan.delete.map(({ key }) => key));
     this.kept = this.kept.filter((each) => !deleted.has(each.manifest.key));
     return made;
