@@ -7,17 +7,17 @@ import type { BackupManifest } from '../archive/manifest.ts';
  * Returns an address in the form in which it is compared: with a plain scheme, and without a password, a trailing
  * slash, or the IP address that follows a name of several servers.
  */
-const urlOf = (address: string): string =>
+const normalizeAddress = (address: string): string =>
   trimSlashes(withPlainScheme(withoutPassword(address.split(' ')[0] ?? '')));
 
 /** Returns the URL of the server that sent a backup, or undefined if the manifest does not name it. */
 export function serverOf({ source }: BackupManifest): string | undefined {
-  return source && urlOf(source.address);
+  return source && normalizeAddress(source.address);
 }
 
 /** Whether two lists of addresses have an address in common. */
-export function shareAddress(one: readonly string[], other: readonly string[]): boolean {
-  return !new Set(one.map(urlOf)).isDisjointFrom(new Set(other.map(urlOf)));
+export function shareAddress(addresses: readonly string[], other: readonly string[]): boolean {
+  return !new Set(addresses.map(normalizeAddress)).isDisjointFrom(new Set(other.map(normalizeAddress)));
 }
 
 /** Whether a backup is known to come from a server that has none of these addresses. */

@@ -38,17 +38,17 @@ import { nameOf } from '../archive/backup-names.ts';
  * Returns the breaks that are open at the backup `newest`. Breaks of the whole cluster come first, and then the losses
  * by size, largest first.
  */
-export function findBreaks(history: History, newest: ListedBackup, view: Viewpoint): Break[] {
-  const line = lineOf(history, newest, view);
-  const identity = findIdentityBreaks(history, line, newest);
-  const steps = stepsOfCluster(history, line, newest);
-  const losses = findLosses(steps);
+export function findBreaks(history: History, newest: ListedBackup, context: Viewpoint): Break[] {
+  const lineage = lineOf(history, newest, context);
+  const identity = findIdentityBreaks(history, lineage, newest);
+  const compared = comparableBackups(history, lineage, newest);
+  const losses = findLosses(compared);
   const stored = history.marks.flatMap((mark) =>
-    storedBreaks(mark, { history, line, steps, losses, newest }),
+    storedBreaks(mark, { history, lineage, compared, losses, newest }),
   );
-  const open = losses.filter((loss) => !isUndone(loss, steps)).sort((a, b) => b.size - a.size);
+  const open = losses.filter((loss) => !isUndone(loss, compared)).sort((a, b) => b.size - a.size);
   const shown = dropEndedTotalLosses(
-    open.map((loss) => breakOfLoss(loss, steps)),
+    open.map((loss) => breakOfLoss(loss, compared)),
     losses.map((loss) => loss.found),
   );
   const found = [...identity, ...shown];
@@ -76,15 +76,15 @@ function dropEndedTotalLosses(open: readonly Break[], all: readonly Break[]): Br
  * Returns the part of a lineage whose contents can be compared: the backups with the present cluster ID, without the
  * pre-restore backups of other servers. The restores before a dropped backup move to the next one that stays.
  */
-function stepsOfCluster({ restores }: History, { steps }: Line, newest: ListedBackup): Step[] {
+function comparableBackups({ restores }: History, { compared }: Line, newest: ListedBackup): Step[] {
   const { id } = (
-    isOrdinary(newest) ? newest : (steps.findLast(({ backup }) => isOrdinary(backup))?.backup ?? newest)
+    isOrdinary(newest) ? newest : (compared.findLast(({ backup }) => isOrdinary(backup))?.backup ?? newest)
   ).cluster;
   const own: Step[] = [];
   const pending: OtherRestore[] = [];
   let takeOver: Step['takeOver'];
-  const first = steps.find(({ backup }) => isOrdinary(backup) && backup.cluster.id === id)?.backup;
-  for (const { backup, takeOver: next, restores: others = [] } of steps) {
+  const first = compared.find(({ backup }) => isOrdinary(backup) && backup.cluster.id === id)?.backup;
+  for (const { backup, takeOver: next, restores: others = [] } of compared) {
     takeOver = next ?? takeOver;
     pending.push(...others);
     if (backup.cluster.id !== id || !isOfServers(restores, backup, own.at(-1)?.backup, first)) continue;
@@ -107,14 +107,14 @@ function isOfServers(
   const other = previous ?? first;
   if (isOrdinary(backup) || other === undefined) return true;
   const fits = other === previous ? continues(other, backup) : continues(backup, other);
-  return fits && !restores.some((each) => each.beside === backup.key && wasTest(each, other));
+  return fits && !restores.some((restore) => restore.beside === backup.key && wasTest(restore, other));
 }
 
 /** What {@link findBreaks} has worked out before it reads the marks. */
-interface Found {
+interface Findings {
   readonly history: History;
-  readonly line: Line;
-  readonly steps: readonly Step[];
+  readonly lineage: Line;
+  readonly compared: readonly Step[];
   readonly losses: readonly Loss[];
   readonly newest: ListedBackup;
 }
@@ -123,19 +123,19 @@ interface Found {
  * Returns the breaks in a mark that are still open. A mark without content, as earlier releases write it, counts as a
  * loss of unknown data, unless the backups show which loss it meant.
  */
-function storedBreaks({ key, breaks, isOrphan }: BreakMark, found: Found): Break[] {
-  const { history, losses, newest } = found;
+function storedBreaks({ key, breaks, isOrphan }: BreakMark, findings: Findings): Break[] {
+  const { history, losses, newest } = findings;
   if (
     key === newest.key ||
     (breaks === undefined && losses.some((loss) => loss.found.withData.includes(key)))
   )
     return [];
-  const good = history.backups.find((each) => each.key === key);
-  const all = (breaks ?? [{ kind: 'EntriesLost', keepsAll: false }]).map((each) =>
-    breakIn(key, good, each, newest),
+  const good = history.backups.find((backup) => backup.key === key);
+  const all = (breaks ?? [{ kind: 'EntriesLost', keepsAll: false }]).map((stored) =>
+    breakFromMark(key, good, stored, newest),
   );
   const open = dropEndedTotalLosses(
-    all.filter((each) => (good ? isOpen(each, found) : isOpenWithoutManifest(each, found))),
+    all.filter((each) => (good ? isOpen(each, findings) : isOpenWithoutManifest(each, findings))),
     all,
   );
   return isOrphan === true && good === undefined ? open.map(withoutBackup) : open;
@@ -148,7 +148,7 @@ function withoutBackup(stored: Break): Break {
 }
 
 /** Rebuilds a break from the fields that its mark stores. */
-function breakIn(
+function breakFromMark(
   lastGood: string,
   good: ListedBackup | undefined,
   { kind, firstBad: named, keepsAll, engine, isOfLasting }: StoredBreak,
@@ -171,34 +171,34 @@ function breakIn(
 }
 
 /** Whether a break from a mark is still open, if the manifest of its last good backup is available. */
-function isOpen(stored: Break, { line, steps }: Found): boolean {
+function isOpen(stored: Break, { lineage, compared }: Findings): boolean {
   const isGood = ({ backup }: Step): boolean => backup.key === stored.lastGood;
-  if (stored.kind !== 'EntriesLost') return sinceTakeOver(line.steps).slice(0, -1).some(isGood);
-  const at = steps.findIndex(isGood);
-  const good = steps[at]?.backup;
-  if (good === undefined || at === steps.length - 1) return false;
-  if (isFalseAlarm(stored, good, steps.find(({ backup }) => backup.key === stored.firstBad)?.backup))
+  if (stored.kind !== 'EntriesLost') return sinceTakeOver(lineage.compared).slice(0, -1).some(isGood);
+  const at = compared.findIndex(isGood);
+  const good = compared[at]?.backup;
+  if (good === undefined || at === compared.length - 1) return false;
+  if (isFalseAlarm(stored, good, compared.find(({ backup }) => backup.key === stored.firstBad)?.backup))
     return false;
   // The search starts after the first bad backup, because the backups before it still have the engine if the loss was
   // slow.
-  const before = steps.findLastIndex(({ backup }) => backup.key <= (stored.firstBad ?? ''));
-  return !isBack(stored, good, steps.slice(Math.max(at, before) + 1));
+  const before = compared.findLastIndex(({ backup }) => backup.key <= (stored.firstBad ?? ''));
+  return !isBack(stored, good, compared.slice(Math.max(at, before) + 1));
 }
 
 /**
  * Whether a break from a mark is still open, if its last good backup is archived, damaged or gone. Only the key of that
  * backup is known then.
  */
-function isOpenWithoutManifest(stored: Break, { line, newest }: Found): boolean {
+function isOpenWithoutManifest(stored: Break, { lineage, newest }: Findings): boolean {
   const { lastGood, firstBad = lastGood } = stored;
   if (newest.key > firstBad && hasReturned(stored, newest)) return false;
   if (lastGood > newest.key || parseObjectKey(lastGood)?.clusterId !== parseObjectKey(newest.key)?.clusterId)
     return false;
-  const isRestored = line.steps.some(
+  const isRestored = lineage.compared.some(
     ({ backup, takeOver }) =>
       backup.key > lastGood && takeOver?.key !== undefined && restoresBefore(takeOver, after(lastGood)),
   );
-  return !isRestored && !isAccepted(lastGood, acceptanceIn(line.whole, line.accepted));
+  return !isRestored && !isAccepted(lastGood, acceptanceIn(lineage.backups, lineage.accepted));
 }
 
 /**
@@ -209,12 +209,12 @@ export function backupShowingTakeOver(
   history: History,
   origin: string | undefined,
   clusterId: string | undefined,
-  view: Viewpoint,
+  context: Viewpoint,
 ): ListedBackup | undefined {
-  const last = history.backups.findLast((each) => each.origin === origin && each.isTest !== true);
+  const last = history.backups.findLast((backup) => backup.origin === origin && backup.isTest !== true);
   if (last === undefined || isOrdinary(last) || last.cluster.id !== clusterId) return undefined;
-  const asOrdinary = { ...last, kind: 'manual' } as const;
-  return findIdentityBreaks(history, lineOf(history, asOrdinary, view), asOrdinary).length === 0
+  const asEligible = { ...last, kind: 'manual' } as const;
+  return findIdentityBreaks(history, lineOf(history, asEligible, context), asEligible).length === 0
     ? last
     : undefined;
 }

@@ -35,7 +35,7 @@ interface Option {
 type Reason = Pick<Option, 'key'> &
   Partial<Pick<Option, 'isRival' | 'isMisdated'>> & { readonly about: string };
 
-type Judged = Verdict & { readonly latest: ListedBackup };
+type VerdictWithLatest = Verdict & { readonly latest: ListedBackup };
 
 /** The phrase that says why the alternative of a doubt may be right, for doubts that no break or restore has caused. */
 const ABOUT: Readonly<Record<string, string>> = {
@@ -53,7 +53,7 @@ const NAMED_LOSSES = 10;
  */
 export function findCandidates(
   history: History,
-  verdict: Judged,
+  verdict: VerdictWithLatest,
   further: readonly (Pick<Doubt, 'alternative'> & { readonly reason: string })[] = [],
 ): Candidate[] {
   const { latest } = verdict;
@@ -69,7 +69,7 @@ export function findCandidates(
       return key === undefined ? [] : { key, about: `restored ${describeRestore(restore)}${where}` };
     }),
     ...beforeLosses(verdict),
-    ...rivalsOf(history, verdict).map((rival) => ({ ...rival, isRival: true })),
+    ...findRivals(history, verdict).map((rival) => ({ ...rival, isRival: true })),
     ...[...verdict.doubts, ...further].flatMap(({ reason, alternative: key }) =>
       key === undefined || ABOUT[reason] === undefined
         ? []
@@ -83,13 +83,13 @@ export function findCandidates(
   ];
   const options = [...Map.groupBy(reasons, ({ key }) => key)].map(([key, all]): Option => ({
     key,
-    backup: history.backups.find((each) => each.key === key),
+    backup: history.backups.find((backup) => backup.key === key),
     about: [...new Set(all.map(({ about }) => about))],
     isRival: all.some(({ isRival }) => isRival),
     isMisdated: all.some(({ isMisdated }) => isMisdated),
   }));
   return options
-    .map((option) => candidateOf(option, latest, lossesOf(option, options, history, verdict)))
+    .map((option) => candidateOf(option, latest, describeLosses(option, options, history, verdict)))
     .sort((a, b) => (b.time ?? '').localeCompare(a.time ?? ''));
 }
 
@@ -126,26 +126,31 @@ const isLoss = ({ kind }: Break): boolean => kind === 'EntriesLost';
 
 /** Returns the backups that still have data which `latest` has lost. */
 function beforeLosses({ against }: Verdict): Reason[] {
-  const holders = against.filter(isLoss).flatMap((each) => each.withData.map((key) => ({ key, each })));
+  const holders = against.filter(isLoss).flatMap((loss) => loss.withData.map((key) => ({ key, loss })));
   return [...Map.groupBy(holders, ({ key }) => key)].map(([key, all]) => {
-    const lost = oncePerEngine(all.map(({ each }) => each)).map(({ lacks }) => lacks);
-    const verb = all.some(({ each }) => each.lastGood === key) ? 'with' : 'with a part of';
+    const lost = oncePerEngine(all.map(({ loss }) => loss)).map(({ lacks }) => lacks);
+    const verb = all.some(({ loss }) => loss.lastGood === key) ? 'with' : 'with a part of';
     return { key, about: `the last backup ${verb} ${firstNames(lost, 2)}` };
   });
 }
 
 /** Finds the rivals of `latest`: the newest backup of each other cluster, and of each other set of servers. */
-function rivalsOf({ backups }: History, { latest, against, doubts, open, predecessors }: Judged): Reason[] {
+function findRivals(
+  { backups }: History,
+  { latest, against, doubts, sinceDecision, predecessors }: VerdictWithLatest,
+): Reason[] {
   const isAboutIdentity = against.some((each) => !isLoss(each)) || doubts.some(isOfServers);
-  const chains = chainsOf([...new Set([...predecessors, ...(isAboutIdentity ? open : []), latest])]);
+  const chains = splitIntoChains([
+    ...new Set([...predecessors, ...(isAboutIdentity ? sinceDecision : []), latest]),
+  ]);
   const heads = chains.flatMap(([head]) => (head === undefined || head.key === latest.key ? [] : head));
   const covered = new Set(heads.length === 0 ? [] : chains.flat().map(({ key }) => key));
   const named = doubts
     .filter((doubt) => isOfServers(doubt) && !covered.has(doubt.alternative ?? ''))
     .map(({ alternative = '' }) => alternative);
   return [...heads.map(({ key }) => key), ...named].map((key) => {
-    const rival = backups.find((each) => each.key === key);
-    return { key, about: RIVALS[rival ? differenceOf(rival, latest) : 'servers'].about };
+    const rival = backups.find((backup) => backup.key === key);
+    return { key, about: RIVALS[rival ? classifyDifference(rival, latest) : 'servers'].about };
   });
 }
 
@@ -154,12 +159,12 @@ function isOfServers({ reason }: Doubt): boolean {
 }
 
 /** Splits backups into chains in which each backup continues the next older one. Each chain is sorted newest first. */
-function chainsOf(backups: readonly ListedBackup[]): ListedBackup[][] {
+function splitIntoChains(backups: readonly ListedBackup[]): ListedBackup[][] {
   const chains: ListedBackup[][] = [];
   for (const backup of backups.toSorted(byFinish).reverse()) {
-    const chain = chains.find((each) => {
-      const next = each.at(-1);
-      return next !== undefined && differenceOf(backup, next) === 'log' && continues(backup, next);
+    const chain = chains.find((existing) => {
+      const next = existing.at(-1);
+      return next !== undefined && classifyDifference(backup, next) === 'log' && continues(backup, next);
     });
     if (chain === undefined) chains.push([backup]);
     else chain.push(backup);
@@ -168,9 +173,9 @@ function chainsOf(backups: readonly ListedBackup[]): ListedBackup[][] {
 }
 
 /** Returns what two rivals differ in: the cluster ID, the servers, or only the position in the Raft log. */
-function differenceOf(one: ListedBackup, other: ListedBackup): keyof typeof RIVALS {
-  if (one.cluster.id !== other.cluster.id) return 'cluster';
-  return isOtherLog(one, other) || sharesNoMember(one, other) ? 'servers' : 'log';
+function classifyDifference(backup: ListedBackup, other: ListedBackup): keyof typeof RIVALS {
+  if (backup.cluster.id !== other.cluster.id) return 'cluster';
+  return isOtherLog(backup, other) || sharesNoMember(backup, other) ? 'servers' : 'log';
 }
 
 /** For each kind of difference, the phrases that describe a rival and the data that only this rival has. */
@@ -190,18 +195,23 @@ const RIVALS = {
 } as const;
 
 /** Describes all that a person gives up by choosing one candidate instead of the others. */
-function lossesOf(option: Option, all: readonly Option[], history: History, verdict: Judged): string[] {
+function describeLosses(
+  option: Option,
+  all: readonly Option[],
+  history: History,
+  verdict: VerdictWithLatest,
+): string[] {
   const { key, backup, isRival } = option;
   const { latest, against, restores } = verdict;
   const ofRivals = all
     .filter((other) => other !== option && (other.isRival || (isRival && other.key === latest.key)))
     .map((other) => {
-      const difference = backup && other.backup ? differenceOf(backup, other.backup) : 'servers';
+      const difference = backup && other.backup ? classifyDifference(backup, other.backup) : 'servers';
       return RIVALS[difference].loses(nameOf(other.key, latest.key));
     });
-  const lacked = oncePerEngine(against.filter((each) => isLoss(each) && isLackedBy(option, each, latest)));
+  const lacked = oncePerEngine(against.filter((loss) => isLoss(loss) && isLackedBy(option, loss, latest)));
   const more = lacked.length - NAMED_LOSSES;
-  const ownRestore = restores.findLastIndex((each) => restoredKey(history.backups, each) === key);
+  const ownRestore = restores.findLastIndex((restore) => restoredKey(history.backups, restore) === key);
   const loses = [
     ...lacked.slice(0, NAMED_LOSSES).map(({ lacks }) => lacks),
     ...(more > 0 ? [`data of ${more} more secrets engines, which list shows`] : []),

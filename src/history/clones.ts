@@ -21,15 +21,15 @@ export const MAX_OTHER_SERVERS = 3;
  * Returns the backups of strangers to `newest` that no acceptance or take-over has followed. There is one list for each
  * set of servers. The lists, and the backups in each list, are sorted newest first.
  */
-export function backupsOfStrangers({ steps }: Line, newest: ListedBackup): ListedBackup[][] {
+export function backupsOfStrangers({ compared }: Line, newest: ListedBackup): ListedBackup[][] {
   if (isOfOperator(newest) || newest.raft.members === undefined) return [];
   const own = { members: new Set(newest.raft.members), backups: [] as ListedBackup[] };
   const sets = [own];
-  for (const { backup } of sinceTakeOver(steps).toReversed()) {
+  for (const { backup } of sinceTakeOver(compared).toReversed()) {
     const { members } = backup.raft;
     if (members === undefined || backup.cluster.id !== newest.cluster.id || backup.origin !== newest.origin)
       continue;
-    const set = sets.find((each) => members.some((member) => each.members.has(member)));
+    const set = sets.find((servers) => members.some((member) => servers.members.has(member)));
     if (set === undefined) sets.push({ members: new Set(members), backups: [backup] });
     else {
       for (const member of members) set.members.add(member);
@@ -41,19 +41,19 @@ export function backupsOfStrangers({ steps }: Line, newest: ListedBackup): Liste
 
 /** Returns the last backup of the servers that a command names, if they are strangers to the servers of `latest`. */
 export function lastOfNamedServers(
-  line: Line,
+  lineage: Line,
   latest: ListedBackup,
-  view: Viewpoint,
+  context: Viewpoint,
 ): ListedBackup | undefined {
-  const { addresses, raftAddress } = view;
-  const others = backupsOfStrangers(line, latest).flat().filter(isOrdinary);
+  const { addresses, raftAddress } = context;
+  const others = backupsOfStrangers(lineage, latest).flat().filter(isOrdinary);
   // The Raft member is checked before the address, because all servers that back up through 127.0.0.1 have one address.
   if (raftAddress !== undefined) {
-    const ofMember = [latest, ...others].find((each) => hasMemberAt(each, raftAddress));
+    const ofMember = [latest, ...others].find((backup) => hasMemberAt(backup, raftAddress));
     if (ofMember !== undefined) return ofMember === latest ? undefined : ofMember;
   }
   if (addresses === undefined || !isFromElsewhere(latest, addresses)) return undefined;
-  return others.find((each) => each.source !== undefined && !isFromElsewhere(each, addresses));
+  return others.find((backup) => backup.source !== undefined && !isFromElsewhere(backup, addresses));
 }
 
 /** Returns the message that `latest` is in doubt, for a backup that {@link lastOfNamedServers} has found. */

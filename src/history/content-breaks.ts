@@ -43,11 +43,11 @@ export interface Loss {
  * backups in between creates none.
  * @param compared the backups of one cluster ID, oldest first
  */
-export function findLosses(steps: readonly Step[]): Loss[] {
+export function findLosses(compared: readonly Step[]): Loss[] {
   const losses: Loss[] = [];
   let peaks = new Map<string, Map<Measure, Sample>>();
   let previous: ListedBackup | undefined;
-  for (const [at, { backup, takeOver }] of steps.entries()) {
+  for (const [at, { backup, takeOver }] of compared.entries()) {
     // After a take-over, the comparison starts again from the restored backup. Data that the restore has replaced on
     // purpose is no loss, but data that is lost between the restore and the next backup is one.
     if (takeOver !== undefined) {
@@ -59,21 +59,21 @@ export function findLosses(steps: readonly Step[]): Loss[] {
       ...(previous ? compareTotals(previous, backup) : []),
       ...compareEngines(peaks, previous, backup),
     ];
-    losses.push(...found.map((each) => ({ ...each, at })));
+    losses.push(...found.map((loss) => ({ ...loss, at })));
     if (backup.contents !== undefined) previous = backup;
   }
   return losses;
 }
 
-type Found = Omit<Loss, 'at'>;
+type DetectedLoss = Omit<Loss, 'at'>;
 
 /** Builds the loss between a good and a bad backup. `more` replaces fields of its break. */
-function lossOf(
+function makeLoss(
   [good, bad]: readonly [ListedBackup, ListedBackup],
   { had, left }: Change,
   what: string,
   more: Partial<Break> = {},
-): Found {
+): DetectedLoss {
   const [lastGood, firstBad] = [good.key, bad.key];
   const found = {
     kind: 'EntriesLost',
@@ -97,7 +97,7 @@ function compareEngines(
   peaks: Map<string, Map<Measure, Sample>>,
   previous: ListedBackup | undefined,
   backup: ListedBackup,
-): Found[] {
+): DetectedLoss[] {
   const listed = enginesOf(backup);
   if (listed === undefined) return [];
   for (const id of listed.keys()) if (!peaks.has(id)) peaks.set(id, new Map());
@@ -111,8 +111,8 @@ function compareEngines(
         isListed: false,
         kind: undefined,
       };
-      const sample = sampleOf(backup, id, measure, (basis) => Math.min(most, peak.counts[basis]));
-      const { had, left } = changeOf(peak, sample);
+      const sample = takeSample(backup, id, measure, (basis) => Math.min(most, peak.counts[basis]));
+      const { had, left } = compareSamples(peak, sample);
       const isLost = left < had * LOST;
       if (isLost || left >= had) ofEngine.set(measure, sample);
       return isLost ? engineLoss({ id, measure }, peak, previous ?? peak.backup, sample) : [];
@@ -125,7 +125,7 @@ function compareEngines(
 }
 
 /** Returns the counts of two samples on the basis that both backups have. */
-function changeOf(older: Sample, newer: Sample): Change {
+function compareSamples(older: Sample, newer: Sample): Change {
   const basis = basisOf(older.backup, newer.backup);
   // A transit engine without keys still has settings, which look like secrets of KV version 1 and must not count.
   const hasNoKeys =
@@ -137,7 +137,7 @@ function changeOf(older: Sample, newer: Sample): Change {
  * Reads one count of one engine from a backup.
  * @param unlisted gives the count to assume if the backup does not list the engine
  */
-function sampleOf(
+function takeSample(
   backup: ListedBackup,
   id: string,
   measure: Measure,
@@ -160,16 +160,16 @@ function engineLoss(
   peak: Sample,
   previous: ListedBackup,
   bad: Sample,
-): Found {
-  const last = sampleOf(previous, id, measure);
-  const [decline, step] = [changeOf(peak, last), changeOf(last, bad)];
-  const good = decline.left >= decline.had * REGAINED && step.left < step.had * LOST ? last : peak;
+): DetectedLoss {
+  const last = takeSample(previous, id, measure);
+  const [decline, drop] = [compareSamples(peak, last), compareSamples(last, bad)];
+  const good = decline.left >= decline.had * REGAINED && drop.left < drop.had * LOST ? last : peak;
   const { isListed } = bad;
   // Only KV version 2 is known to have vanished. It always stores its configuration, so it is listed while it exists.
-  const hasVanished = !isListed && sampleOf(good.backup, id, 'secrets').counts.all > 0;
-  const withData = [...new Set([good.backup.key, ...(step.had > 0 ? [previous.key] : [])])];
-  const change = changeOf(good, bad);
-  const kind = kindOf(good.backup, id, basisOf(good.backup, bad.backup));
+  const hasVanished = !isListed && takeSample(good.backup, id, 'secrets').counts.all > 0;
+  const withData = [...new Set([good.backup.key, ...(drop.had > 0 ? [previous.key] : [])])];
+  const change = compareSamples(good, bad);
+  const kind = engineKind(good.backup, id, basisOf(good.backup, bad.backup));
   const lacks = describeLostEngine({ id, kind, measure, ...change });
   const [older, newer] = [good, bad].map(({ backup }) => nameOf(backup.key));
   const state = hasVanished ? 'gone' : isListed ? 'empty' : 'empty or gone';
@@ -178,14 +178,17 @@ function engineLoss(
       ? `${lacks} is ${state} in backup ${newer}, but the older ${older} still has it`
       : `backup ${newer} lacks ${lacks}, which the older ${older} still has`;
   const more = { withData, engine: { id, hasVanished }, message, lacks };
-  const entries = changeOf(sampleOf(good.backup, id, 'entries'), sampleOf(bad.backup, id, 'entries'));
-  return lossOf([good.backup, bad.backup], entries, measure, more);
+  const entries = compareSamples(
+    takeSample(good.backup, id, 'entries'),
+    takeSample(bad.backup, id, 'entries'),
+  );
+  return makeLoss([good.backup, bad.backup], entries, measure, more);
 }
 
 /**
  * Returns the kind of an engine. Only the lasting counts name kinds, but an engine that counts secrets is KV version 2.
  */
-function kindOf(backup: ListedBackup, id: string, basis: Basis): EngineCounts['kind'] {
+function engineKind(backup: ListedBackup, id: string, basis: Basis): EngineCounts['kind'] {
   const { kind, secrets = 0 } = enginesOf(backup, basis)?.get(id) ?? {};
   return secrets > 0 ? 'kv2' : kind;
 }
@@ -193,10 +196,10 @@ function kindOf(backup: ListedBackup, id: string, basis: Basis): EngineCounts['k
 /** Describes the lost data of an engine, for a break that only a mark shows. */
 export function lackedOfEngine(id: string, good: ListedBackup | undefined): string {
   const counts = good && enginesOf(good, basisOf(good))?.get(id);
-  const measure = MEASURES.find((each) => (counts?.[each] ?? 0) > 0);
+  const measure = MEASURES.find((name) => (counts?.[name] ?? 0) > 0);
   if (good === undefined || counts === undefined || measure === undefined)
     return `data of the secrets engine with UUID ${id}`;
-  const kind = kindOf(good, id, basisOf(good));
+  const kind = engineKind(good, id, basisOf(good));
   return `data of ${describeLostEngine({ id, kind, measure, had: counts[measure], left: 0 })}`;
 }
 
@@ -205,15 +208,16 @@ export function lackedOfEngine(id: string, good: ListedBackup | undefined): stri
  * the whole cluster, since any older backup may be the good one. If the previous backup does not list all its engines,
  * a drop in the number of engines is a loss too.
  */
-function compareTotals(previous: ListedBackup, backup: ListedBackup): Found[] {
+function compareTotals(previous: ListedBackup, backup: ListedBackup): DetectedLoss[] {
   const totals = totalsOf(previous, backup);
   if (totals === undefined) return [];
   const { entries, mounts } = totals;
-  if (!keepsShare(totals, LOST)) return [lossOf([previous, backup], entries, 'entries', { keepsAll: true })];
+  if (!keepsShare(totals, LOST))
+    return [makeLoss([previous, backup], entries, 'entries', { keepsAll: true })];
   const isListed = (enginesOf(previous)?.size ?? Infinity) < MAX_LISTED_ENGINES;
   return isListed || mounts.left >= mounts.had
     ? []
-    : [{ ...lossOf([previous, backup], mounts, 'secrets engines'), size: 0 }];
+    : [{ ...makeLoss([previous, backup], mounts, 'secrets engines'), size: 0 }];
 }
 
 /**
@@ -235,12 +239,12 @@ export function isFalseAlarm(found: Break, good: ListedBackup, bad: ListedBackup
  * a vanished engine. The result must stay true whichever backups are deleted later, so half of the data is enough here.
  * The mark of the loss has to pass the stricter test of {@link isBack}.
  */
-export function isUndone({ found, good, at }: Loss, steps: readonly Step[]): boolean {
+export function isUndone({ found, good, at }: Loss, compared: readonly Step[]): boolean {
   const has = (backup: ListedBackup): boolean => hasDataOf(good, backup, found, LOST);
   const bringsBack = (restore: TakeOver | undefined): boolean =>
     restore !== undefined && restoresBefore(restore, found.firstBad ?? '');
   const hadData = ({ restored }: TakeOver): boolean => restored === undefined || has(restored);
-  return steps.slice(at + 1).some(({ backup, takeOver, restores = [] }) => {
+  return compared.slice(at + 1).some(({ backup, takeOver, restores = [] }) => {
     if (takeOver !== undefined && bringsBack(takeOver)) return hadData(takeOver);
     return (hasReturned(found, backup) || restores.filter(bringsBack).some(hadData)) && has(backup);
   });
@@ -258,7 +262,7 @@ export function isBack(found: Break, good: ListedBackup, later: readonly Step[])
   return later.some(({ backup, takeOver, restores = [] }) => {
     if (takeOver !== undefined && bringsBack(takeOver)) return has(takeOver.restored ?? backup);
     const isRestored = restores.some(
-      (each) => each.isIntoOwnServers && bringsBack(each) && has(each.restored ?? backup),
+      (restore) => restore.isIntoOwnServers && bringsBack(restore) && has(restore.restored ?? backup),
     );
     return (isRestored || hasReturned(found, backup)) && has(backup);
   });
@@ -274,8 +278,8 @@ export function hasReturned({ engine }: Break, backup: ListedBackup): boolean {
  */
 function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: Break, share: number): boolean {
   if (engine !== undefined && enginesOf(good)?.has(engine.id) === true) {
-    const changes = MEASURES.map((each) =>
-      changeOf(sampleOf(good, engine.id, each), sampleOf(backup, engine.id, each)),
+    const changes = MEASURES.map((measure) =>
+      compareSamples(takeSample(good, engine.id, measure), takeSample(backup, engine.id, measure)),
     );
     return changes.every(({ had, left }) => left >= had * share);
   }
@@ -287,8 +291,8 @@ function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: Break, 
  * Returns the break of an open loss, with the last backup that still shows the loss as its `evidence`. Earlier
  * executors read no marks, and need that backup to see the loss.
  */
-export function breakOfLoss({ found, good, at }: Loss, steps: readonly Step[]): Break {
-  const since = steps.slice(at).map(({ backup }) => backup);
+export function breakOfLoss({ found, good, at }: Loss, compared: readonly Step[]): Break {
+  const since = compared.slice(at).map(({ backup }) => backup);
   const end = since.findIndex((backup, position) => position > 0 && hasDataOf(good, backup, found, LOST));
   const low = found.engine === undefined ? since[0] : since.at(end < 0 ? -1 : end - 1);
   return { ...found, evidence: low?.key };

@@ -27,7 +27,7 @@ export function enginesOf(backup: ListedBackup, basis: Basis = 'all'): Engines |
 
 /** Returns the best set of counts that all of these backups have. */
 export function basisOf(...backups: readonly ListedBackup[]): Basis {
-  return backups.every((each) => enginesOf(each, 'lasting') !== undefined) ? 'lasting' : 'all';
+  return backups.every((backup) => enginesOf(backup, 'lasting') !== undefined) ? 'lasting' : 'all';
 }
 
 /** One count in two backups: what the older backup `had`, and what is `left` in the newer one. */

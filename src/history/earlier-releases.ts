@@ -49,21 +49,21 @@ export interface Marks {
 
 /** Returns the recorded restores, and in addition the restores that only marks show. */
 export function addRestoresOfMarks(recorded: readonly Restore[], marks: readonly Marks[]): Restore[] {
-  const isRecorded = (one: Restore): boolean =>
+  const isRecorded = (marked: Restore): boolean =>
     recorded.some(
       (other) =>
         other.copied === true &&
-        isOfSameBackup(one, other) &&
-        Number(other.time) >= Number(one.time) &&
-        other.takesOver === one.takesOver,
+        isOfSameBackup(marked, other) &&
+        Number(other.time) >= Number(marked.time) &&
+        other.takesOver === marked.takesOver,
     );
-  const known = [...recorded, ...marks.flatMap(restoresAfter).filter((one) => !isRecorded(one))];
+  const known = [...recorded, ...marks.flatMap(restoresAfter).filter((marked) => !isRecorded(marked))];
   // A mark `.restored` counts only if no other restore names its backup, because a move of the bucket changes its time.
   const restored = marks
     .flatMap(({ key, restored: mark }) =>
       mark ? { record: mark.key, restored: key, received: mark.received, beside: key } : [],
     )
-    .filter((one) => !known.some((other) => isOfSameBackup(one, other)));
+    .filter((marked) => !known.some((other) => isOfSameBackup(marked, other)));
   return [...known, ...restored];
 }
 

@@ -158,11 +158,11 @@ export interface History extends Past {
 }
 
 /** The amount by which a store may round its times. */
-const ROUNDING = 1_000;
+const ROUNDING_MS = 1_000;
 
 /** Limits a time to the moment at which the store received the object. This corrects a clock that was ahead. */
 const capped = (time: Date, received: Date): number =>
-  Math.min(time.getTime(), received.getTime() + ROUNDING);
+  Math.min(time.getTime(), received.getTime() + ROUNDING_MS);
 
 /** Returns when a restore happened, in milliseconds since 1970. */
 export function timeOfRestore({ time, received }: Restore): number {
@@ -183,7 +183,7 @@ export function isAfter(restore: Restore, backup: ListedBackup): boolean {
   const delay = restore.received.getTime() - stored.getTime();
   if (restore.time === undefined) return delay > 0;
   const isComparable = firstStored === undefined && restore.copied !== true && isFirstHand(finished, stored);
-  return timeOfRestore(restore) >= startOfBackup(backup) || (isComparable && delay > ROUNDING);
+  return timeOfRestore(restore) >= startOfBackup(backup) || (isComparable && delay > ROUNDING_MS);
 }
 
 /**
@@ -209,7 +209,7 @@ export function restoredKey(
   const name = posix.basename(restored);
   const named = backups.find(({ key }) => posix.basename(key) === name);
   return (
-    (named ?? backups.findLast((each) => sha256 !== undefined && each.sha256 === sha256))?.key ?? restored
+    (named ?? backups.findLast((backup) => sha256 !== undefined && backup.sha256 === sha256))?.key ?? restored
   );
 }
 

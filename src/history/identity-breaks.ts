@@ -4,7 +4,7 @@
  */
 import { isOrdinary, type ListedBackup } from './backup.ts';
 import type { Break, History } from './history.ts';
-import { sinceTakeOver, type Line } from './line.ts';
+import { sinceTakeOver, type Line, type TakeOver } from './line.ts';
 import { isOtherLog, sharesNoMember } from './raft-log.ts';
 import { nameOf } from '../archive/backup-names.ts';
 
@@ -12,20 +12,20 @@ import { nameOf } from '../archive/backup-names.ts';
  * Returns the first identity break of each kind since the last acceptance or take-over. Only an acceptance or a
  * take-over ends such a break. A log that grows past its old end brings no data back.
  */
-export function findIdentityBreaks(history: History, line: Line, newest: ListedBackup): Break[] {
-  const steps = sinceTakeOver(line.steps);
-  const ordinary = steps.map(({ backup }) => backup).filter(isOrdinary);
-  const own = isOrdinary(newest) ? newest : ordinary.at(-1);
+export function findIdentityBreaks(history: History, lineage: Line, newest: ListedBackup): Break[] {
+  const compared = sinceTakeOver(lineage.compared);
+  const eligible = compared.map(({ backup }) => backup).filter(isOrdinary);
+  const own = isOrdinary(newest) ? newest : eligible.at(-1);
   if (own === undefined) return [];
   const found = [
-    ...breakAfterTakeOver(steps[0]?.takeOver, ordinary[0]),
-    ...breaksBetween(ordinary, own),
+    ...breakAfterTakeOver(compared[0]?.takeOver, eligible[0]),
+    ...breaksBetween(eligible, own),
     // The newest backup is also compared with every earlier one. Otherwise a clone whose members have changed could
     // hide behind its own backups.
-    ...ordinary
-      .flatMap((each) => (each.started <= own.started ? (otherIdentity(each, own, own) ?? []) : []))
+    ...eligible
+      .flatMap((backup) => (backup.started <= own.started ? (otherIdentity(backup, own, own) ?? []) : []))
       .reverse(),
-    ...sharedFolder(history, line, own, ordinary[0] ?? own),
+    ...sharedFolder(history, lineage, own, eligible[0] ?? own),
   ];
   return [
     ...Map.groupBy(found, ({ kind, isOfPredecessor }) => `${kind} ${isOfPredecessor === true}`).values(),
@@ -33,7 +33,7 @@ export function findIdentityBreaks(history: History, line: Line, newest: ListedB
 }
 
 /** Builds a break of the whole cluster. `message` continues a sentence that begins with the first bad backup. */
-function breakOf(kind: Break['kind'], lastGood: string, firstBad: string, message: string): Break {
+function identityBreak(kind: Break['kind'], lastGood: string, firstBad: string, message: string): Break {
   return {
     kind,
     message: `backup ${nameOf(firstBad)} ${message}`,
@@ -58,14 +58,11 @@ export function lackedAfter(kind: Break['kind'], lastGood: string, firstBad = la
 }
 
 /** Returns a break if the first backup after a take-over does not have the cluster ID that the take-over left. */
-function breakAfterTakeOver(
-  takeOver: Line['steps'][number]['takeOver'],
-  first: ListedBackup | undefined,
-): Break[] {
+function breakAfterTakeOver(takeOver: TakeOver | undefined, first: ListedBackup | undefined): Break[] {
   const { key, clusterId } = takeOver ?? {};
   if (key === undefined || first === undefined || first.cluster.id === clusterId) return [];
   return [
-    breakOf(
+    identityBreak(
       'OtherCluster',
       key,
       first.key,
@@ -75,15 +72,15 @@ function breakAfterTakeOver(
 }
 
 /** Compares each backup with the one before it, and its Raft index with the highest index so far. */
-function breaksBetween(ordinary: readonly ListedBackup[], own: ListedBackup): Break[] {
+function breaksBetween(eligible: readonly ListedBackup[], own: ListedBackup): Break[] {
   const found: Break[] = [];
   /** The backup that is furthest in the Raft log, since the cluster ID or the origin last changed. */
   let furthest: ListedBackup | undefined;
-  for (const [at, next] of ordinary.entries()) {
-    const previous = ordinary[at - 1];
-    const each =
+  for (const [at, next] of eligible.entries()) {
+    const previous = eligible[at - 1];
+    const detected =
       (furthest && logWentBack(furthest, next)) ?? (previous && otherIdentity(previous, next, own));
-    if (each !== undefined) found.push(each);
+    if (detected !== undefined) found.push(detected);
     if (
       furthest?.cluster.id !== next.cluster.id ||
       furthest.origin !== next.origin ||
@@ -100,7 +97,7 @@ function breaksBetween(ordinary: readonly ListedBackup[], own: ListedBackup): Br
  */
 function otherIdentity(earlier: ListedBackup, later: ListedBackup, own: ListedBackup): Break | undefined {
   if (earlier.cluster.id !== later.cluster.id) {
-    const found = breakOf(
+    const found = identityBreak(
       'OtherCluster',
       earlier.key,
       later.key,
@@ -112,7 +109,7 @@ function otherIdentity(earlier: ListedBackup, later: ListedBackup, own: ListedBa
   }
   if (earlier.origin !== later.origin || !isOtherLog(earlier, later)) return undefined;
   const message = `is of other servers than ${nameOf(earlier.key)}. One of them is of a clone, or the servers were built again`;
-  return breakOf('OtherServers', earlier.key, later.key, message);
+  return identityBreak('OtherServers', earlier.key, later.key, message);
 }
 
 /**
@@ -126,7 +123,7 @@ function logWentBack(earlier: ListedBackup, later: ListedBackup): Break | undefi
     return undefined;
   const behind = `has Raft index ${has}, but the older ${nameOf(earlier.key)} has ${had}`;
   if (!isOtherLog(earlier, later) && !sharesNoMember(earlier, later))
-    return breakOf(
+    return identityBreak(
       'LogWentBack',
       earlier.key,
       later.key,
@@ -134,7 +131,7 @@ function logWentBack(earlier: ListedBackup, later: ListedBackup): Break | undefi
     );
   const message = `${behind}. They are of other servers, so the index does not show which is right: check that neither is a clone`;
   return {
-    ...breakOf('LogWentBack', earlier.key, later.key, message),
+    ...identityBreak('LogWentBack', earlier.key, later.key, message),
     lacks: lackedAfter('OtherServers', earlier.key, later.key),
   };
 }
@@ -151,35 +148,30 @@ function isComparable(earlier: ListedBackup, later: ListedBackup): boolean {
 /**
  * Returns a break if a cluster with another ID, and an origin outside the lineage, has backed up here since `first`.
  */
-function sharedFolder(
-  { backups }: History,
-  { whole }: Line,
-  own: ListedBackup,
-  first: ListedBackup,
-): Break[] {
-  const origins = new Set(whole.map(({ origin }) => origin));
+function sharedFolder({ backups }: History, lineage: Line, own: ListedBackup, first: ListedBackup): Break[] {
+  const origins = new Set(lineage.backups.map(({ origin }) => origin));
   const other = backups.findLast(
-    (each) =>
-      isOrdinary(each) &&
-      !origins.has(each.origin) &&
-      each.cluster.id !== own.cluster.id &&
-      each.started > first.started,
+    (backup) =>
+      isOrdinary(backup) &&
+      !origins.has(backup.origin) &&
+      backup.cluster.id !== own.cluster.id &&
+      backup.started > first.started,
   );
   if (other === undefined) return [];
   const message =
     'is of another cluster, which backs up into the same folder. Give one of the two another prefix';
-  return [{ ...breakOf('SharedFolder', own.key, other.key, message), withData: [] }];
+  return [{ ...identityBreak('SharedFolder', own.key, other.key, message), withData: [] }];
 }
 
 /**
  * Returns the backups of predecessors: the other cluster IDs in a lineage that no person has decided against, by an
  * acceptance or a take-over.
  */
-export function predecessorsOn({ whole, steps }: Line, { cluster }: ListedBackup): ListedBackup[] {
-  const open = sinceTakeOver(steps);
-  const ordinary = open.map(({ backup }) => backup).filter(isOrdinary);
-  const ids = new Set([open[0]?.takeOver?.clusterId, ...ordinary.map((each) => each.cluster.id)]);
-  return whole.filter(
-    (each) => isOrdinary(each) && each.cluster.id !== cluster.id && ids.has(each.cluster.id),
+export function predecessorsOn({ backups, compared }: Line, { cluster }: ListedBackup): ListedBackup[] {
+  const undecided = sinceTakeOver(compared);
+  const eligible = undecided.map(({ backup }) => backup).filter(isOrdinary);
+  const ids = new Set([undecided[0]?.takeOver?.clusterId, ...eligible.map((backup) => backup.cluster.id)]);
+  return backups.filter(
+    (backup) => isOrdinary(backup) && backup.cluster.id !== cluster.id && ids.has(backup.cluster.id),
   );
 }

@@ -10,10 +10,10 @@ import type { Break } from './history.ts';
  * Returns the milliseconds for which losses are kept, as stored in the last eligible backup up to `newest`. Returns
  * undefined if that backup has no such setting, so that losses raise an alarm.
  */
-export function keepLostForAt(line: readonly ListedBackup[], newest: ListedBackup): number | undefined {
+export function keepLostForAt(lineage: readonly ListedBackup[], newest: ListedBackup): number | undefined {
   const last = isOrdinary(newest)
     ? newest
-    : line.findLast((each) => isOrdinary(each) && each.key < newest.key);
+    : lineage.findLast((backup) => isOrdinary(backup) && backup.key < newest.key);
   return last?.keepLostSeconds === undefined ? undefined : last.keepLostSeconds * 1_000;
 }
 
@@ -34,7 +34,7 @@ export function isOpenAt({ kept }: Break, now: Date): boolean {
  */
 export function keepLosses(
   breaks: readonly Break[],
-  line: readonly ListedBackup[],
+  lineage: readonly ListedBackup[],
   period: number | undefined,
 ): Break[] {
   // Engines that were lost together with half of all entries belong to that break of the whole cluster, and stay
@@ -45,7 +45,7 @@ export function keepLosses(
     // A break without `firstBad` comes from a mark of 0.2.0, which does not say what was lost.
     if (period === undefined || kind !== 'EntriesLost' || firstBad === undefined || ofCluster.has(firstBad))
       return each;
-    const since = startOf(firstBad, line);
+    const since = findStartOfPeriod(firstBad, lineage);
     if (since === undefined) return each;
     // The period starts by the later of the two clocks, since either may be behind.
     const start = Math.max(since.finished.getTime(), since.stored?.getTime() ?? 0);
@@ -57,8 +57,8 @@ export function keepLosses(
  * Returns the backup at which the period starts: the first that shows the loss and has the setting. If the period
  * started at the loss, turning the setting on could delete the last good backup of an old loss at once.
  */
-function startOf(firstBad: string, line: readonly ListedBackup[]): ListedBackup | undefined {
-  const later = line.filter(({ key }) => key >= firstBad);
+function findStartOfPeriod(firstBad: string, lineage: readonly ListedBackup[]): ListedBackup | undefined {
+  const later = lineage.filter(({ key }) => key >= firstBad);
   return later.find(({ keepLostSeconds }) => keepLostSeconds !== undefined) ?? later[0];
 }
 

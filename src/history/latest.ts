@@ -46,27 +46,27 @@ export function latestBackup(
  */
 export function newestBackup(backups: readonly ListedBackup[], now: Date): ListedBackup | undefined {
   const past = backups.filter(({ finished }) => !isFuture(finished, now));
-  const id = lastOf(past)?.cluster.id;
+  const id = lastFinished(past)?.cluster.id;
   const own = past.filter(({ cluster }) => cluster.id === id);
   const surpassing = countSurpassing(own);
-  return lastOf(own.filter((each) => surpassing.get(each) === 0));
+  return lastFinished(own.filter((each) => surpassing.get(each) === 0));
 }
 
 /** Returns the backup that was finished last. */
-function lastOf(backups: readonly ListedBackup[]): ListedBackup | undefined {
+function lastFinished(backups: readonly ListedBackup[]): ListedBackup | undefined {
   return backups.toSorted(byFinish).at(-1);
 }
 
 /** Sorts backups by when they were finished, oldest first. */
 export function byFinish(a: ListedBackup, b: ListedBackup): number {
-  return timeOf(a) - timeOf(b) || a.finished.getTime() - b.finished.getTime();
+  return finishTime(a) - finishTime(b) || a.finished.getTime() - b.finished.getTime();
 }
 
 /**
  * Returns when a backup was finished, but no later than the store received it. This corrects a clock that was ahead,
  * and is valid for copies too.
  */
-function timeOf({ finished, stored = finished }: ListedBackup): number {
+function finishTime({ finished, stored = finished }: ListedBackup): number {
   return Math.min(finished.getTime(), stored.getTime());
 }
 

@@ -55,61 +55,64 @@ export interface Viewpoint {
 /** The backups that lead to one backup. */
 export interface Line {
   /** All backups of that backup's origin, after those of the origins that it has succeeded, oldest first. */
-  readonly whole: readonly ListedBackup[];
+  readonly backups: readonly ListedBackup[];
   /** The key of the last of these backups that a person has accepted. That backup may have been deleted since. */
   readonly accepted: string | undefined;
   /** The backups from the accepted one on, or all of them if none is accepted. Only these can show a break. */
-  readonly steps: readonly Step[];
+  readonly compared: readonly Step[];
 }
 
 /**
  * Builds the lineage of `newest`. The lineage includes backups of the same origin that seem to be later than `newest`,
  * because a wrong clock must not hide any backup. It leaves out the pre-restore backups of `restore --test`.
  */
-export function lineOf(history: History, newest: ListedBackup, view: Viewpoint): Line {
+export function lineOf(history: History, newest: ListedBackup, context: Viewpoint): Line {
   const backups = [
     ...history.backups.filter(({ key, isTest }) => key !== newest.key && isTest !== true),
     newest,
   ];
   const stored = new Map(backups.map(({ key, finished, stored: time = finished }) => [key, time]));
-  const whole = lineageOf(inOrder(backups, stored), newest.origin, history);
-  const origins = new Set(whole.map(({ origin }) => origin));
+  const lineage = withSucceededOrigins(inOrder(backups, stored), newest.origin, history);
+  const origins = new Set(lineage.map(({ origin }) => origin));
   const stated = history.acceptances.filter(({ origin }) => origins.has(origin)).map(({ key }) => key);
   // Of the setting and the stored acceptances, the one that leaves the fewest backups to compare is the last.
-  const parts = [view.accepted, ...stated].map((key) => ({ key, open: sinceAccepted(whole, key, stored) }));
-  const { key, open } = parts.reduce((last, each) => (each.open.length < last.open.length ? each : last));
-  const takeOvers = takeOversIn(open, history, { ...view, newest });
-  const restores = otherRestoresIn(open, history, view);
-  const steps = open.map((backup, at) => ({
+  const parts = [context.accepted, ...stated].map((key) => ({
+    key,
+    rest: sinceAccepted(lineage, key, stored),
+  }));
+  const { key, rest } = parts.reduce((last, part) => (part.rest.length < last.rest.length ? part : last));
+  const takeOvers = takeOversIn(rest, history, { ...context, newest });
+  const restores = otherRestoresIn(rest, history, context);
+  const compared = rest.map((backup, at) => ({
     backup,
     takeOver: takeOvers.get(at),
     restores: restores.get(at),
   }));
-  return { whole, accepted: key, steps };
+  return { backups: lineage, accepted: key, compared };
 }
 
 /**
  * Returns the backups of an origin, after those of the origins that it has succeeded. Another origin counts as
  * succeeded only if it made no backup after this origin's first.
  */
-function lineageOf(
+function withSucceededOrigins(
   ordered: readonly ListedBackup[],
   origin: string | undefined,
   past: Pick<History, 'acceptances'>,
 ): ListedBackup[] {
-  const own = ordered.filter((each) => each.origin === origin);
+  const own = ordered.filter((backup) => backup.origin === origin);
   const start = ordered.indexOf(own.find(isOrdinary) ?? (own.at(-1) as ListedBackup));
-  const others = ordered.slice(0, start).filter((each) => each.origin !== origin);
+  const others = ordered.slice(0, start).filter((backup) => backup.origin !== origin);
   const alive = new Set(
     ordered
-      .filter((each, at) => isOrdinary(each) && (at >= start || followsAccepted(each, origin, past)))
-      .map((each) => each.origin),
+      .filter((backup, at) => isOrdinary(backup) && (at >= start || followsAccepted(backup, origin, past)))
+      .map((backup) => backup.origin),
   );
-  const before = others.findLast((each) => isOrdinary(each) && !alive.has(each.origin));
+  const before = others.findLast((backup) => isOrdinary(backup) && !alive.has(backup.origin));
   if (before === undefined) return own;
   return [
-    ...lineageOf(
-      others.filter((each) => !alive.has(each.origin)),
+    ...withSucceededOrigins(
+      others.filter((backup) => !alive.has(backup.origin)),
       before.origin,
       past,
     ),
@@ -126,32 +129,36 @@ function followsAccepted(
   origin: string | undefined,
   { acceptances }: Pick<History, 'acceptances'>,
 ): boolean {
-  return acceptances.some((each) => each.origin === origin && backupName(each.key) < backupName(key));
+  return acceptances.some(
+    (acceptance) => acceptance.origin === origin && backupName(acceptance.key) < backupName(key),
+  );
 }
 
 /** Finds the confirmed take-overs. The map's key is the position of the first backup after each take-over. */
 function takeOversIn(
-  open: readonly ListedBackup[],
+  compared: readonly ListedBackup[],
   { backups, restores }: History,
   { newest, addresses }: Viewpoint & { readonly newest: ListedBackup },
 ): Map<number, TakeOver> {
   const found = new Map(
-    open.flatMap((each, at) => (impliesRestore(each) ? [[at + 1, impliedTakeOver(open, at)] as const] : [])),
+    compared.flatMap((backup, at) =>
+      impliesRestore(backup) ? [[at + 1, impliedTakeOver(compared, at)] as const] : [],
+    ),
   );
   for (const restore of restores.filter((each) => each.takesOver === true && !isAfter(each, newest))) {
-    const at = open.findLastIndex((each) => isAfter(restore, each)) + 1;
-    const next = open.slice(at).find(isOrdinary) ?? open[at];
+    const at = compared.findLastIndex((backup) => isAfter(restore, backup)) + 1;
+    const next = compared.slice(at).find(isOrdinary) ?? compared[at];
     if (next === undefined || !isOfRestoredServers(next, restore, backups, addresses)) continue;
     if (
       interrupts(
-        open.find(({ key }) => key === restore.beside),
-        open.slice(0, at).findLast(isOrdinary),
+        compared.find(({ key }) => key === restore.beside),
+        compared.slice(0, at).findLast(isOrdinary),
         next,
       )
     )
       continue;
     const key = restoredKey(backups, restore);
-    const restored = backups.find((each) => each.key === key);
+    const restored = backups.find((backup) => backup.key === key);
     const clusterId = restore.clusterId ?? confirmedBy(next, restore, restored);
     if (clusterId !== undefined) found.set(at, { key, restored, clusterId });
   }
@@ -162,7 +169,7 @@ function takeOversIn(
 
 /** Finds the confirmed restores that did not take over, by the position of the first backup after each restore. */
 function otherRestoresIn(
-  open: readonly ListedBackup[],
+  compared: readonly ListedBackup[],
   { backups, restores }: History,
   { addresses = [] }: Viewpoint,
 ): Map<number, OtherRestore[]> {
@@ -170,10 +177,10 @@ function otherRestoresIn(
   for (const restore of restores) {
     const { servers, takesOver, clusterId } = restore;
     if (servers === undefined || takesOver === true || clusterId === undefined) continue;
-    const at = open.findLastIndex((each) => isAfter(restore, each)) + 1;
+    const at = compared.findLastIndex((backup) => isAfter(restore, backup)) + 1;
     const key = restoredKey(backups, restore);
-    const own = [...addresses, open[at]?.source?.address ?? []].flat();
-    const restored = backups.find((each) => each.key === key);
+    const own = [...addresses, compared[at]?.source?.address ?? []].flat();
+    const restored = backups.find((backup) => backup.key === key);
     found.set(at, [
       ...(found.get(at) ?? []),
       { key, restored, isIntoOwnServers: shareAddress(servers, own) },
@@ -228,12 +235,12 @@ function confirmedBy(
  * Returns the take-over that a pre-restore backup of 0.1.0 implies. That release leaves no record, so only an earlier
  * cluster ID that returns shows whose data was restored.
  */
-function impliedTakeOver(open: readonly ListedBackup[], at: number): TakeOver {
-  const ids = open
+function impliedTakeOver(compared: readonly ListedBackup[], at: number): TakeOver {
+  const ids = compared
     .slice(0, at)
     .filter(isOrdinary)
     .map(({ cluster }) => cluster.id);
-  const id = open.slice(at).find(isOrdinary)?.cluster.id ?? '';
+  const id = compared.slice(at).find(isOrdinary)?.cluster.id ?? '';
   return ids.includes(id) && ids.at(-1) !== id ? { clusterId: id } : {};
 }
 
@@ -255,11 +262,11 @@ export const after = (key: string): string => `${key}~`;
  * Returns the compared backups from the last confirmed take-over on. Earlier backups no longer show which servers are
  * the cluster.
  */
-export function sinceTakeOver(steps: readonly Step[]): readonly Step[] {
-  return steps.slice(
+export function sinceTakeOver(compared: readonly Step[]): readonly Step[] {
+  return compared.slice(
     Math.max(
       0,
-      steps.findLastIndex(({ takeOver }) => takeOver?.clusterId !== undefined),
+      compared.findLastIndex(({ takeOver }) => takeOver?.clusterId !== undefined),
     ),
   );
 }

@@ -19,15 +19,15 @@ export type StoredTimes = ReadonlyMap<string, Date>;
 export function inOrder<T extends BackupManifest>(manifests: readonly T[], modified?: StoredTimes): T[] {
   const stored = ({ key, finished }: BackupManifest): Date => modified?.get(key) ?? finished;
   // Whether the store's clock and the Raft log show that the first backup was made after the second.
-  const isLater = (one: BackupManifest, other: BackupManifest): boolean => {
-    if (one.cluster.id !== other.cluster.id || stored(one) <= stored(other)) return false;
+  const isLater = (backup: BackupManifest, other: BackupManifest): boolean => {
+    if (backup.cluster.id !== other.cluster.id || stored(backup) <= stored(other)) return false;
     // A date that is ahead of the store's clock is no evidence, so the store decides unless the log contradicts it.
     if (isAhead(other.started, stored(other)))
-      return isOtherLog(one, other) || one.raft.index >= other.raft.index;
+      return isOtherLog(backup, other) || backup.raft.index >= other.raft.index;
     return (
-      one.raft.index > other.raft.index &&
+      backup.raft.index > other.raft.index &&
       isFirstHand(other.finished, stored(other)) &&
-      !isOtherLog(one, other)
+      !isOtherLog(backup, other)
     );
   };
   const dated = manifests.toSorted((a, b) => a.started.getTime() - b.started.getTime() || byKey(a, b));
@@ -36,15 +36,15 @@ export function inOrder<T extends BackupManifest>(manifests: readonly T[], modif
   for (const next of dated) {
     // `next` goes before the backups of its cluster that are known to be later. Other clusters do not affect the order.
     const earlier = history.findLastIndex(
-      (each) => each.cluster.id === next.cluster.id && !isLater(each, next),
+      (backup) => backup.cluster.id === next.cluster.id && !isLater(backup, next),
     );
-    const later = history.slice(earlier + 1).findIndex((each) => isLater(each, next));
+    const later = history.slice(earlier + 1).findIndex((backup) => isLater(backup, next));
     const at = later < 0 ? history.length : earlier + 1 + later;
     history.splice(at, 0, next);
     // The search above stops at a backup that was moved to this bucket, whose store time says nothing about the order.
     // A backup whose clock was behind may stand before the moved one, and still belongs after `next`.
     if (lastStored > stored(next).getTime() && isFirstHand(next.finished, stored(next)))
-      history = movedAfter(history, at, (each) => isLater(each, next));
+      history = movedAfter(history, at, (backup) => isLater(backup, next));
     lastStored = Math.max(lastStored, stored(next).getTime());
   }
   return history;
@@ -52,8 +52,8 @@ export function inOrder<T extends BackupManifest>(manifests: readonly T[], modif
 
 /** Returns the list with the matching items from before position `at` moved to right after that position. */
 function movedAfter<T>(items: readonly T[], at: number, matches: (item: T) => boolean): T[] {
-  const { stay = [], move = [] } = Object.groupBy(items.slice(0, at), (each) =>
-    matches(each) ? 'move' : 'stay',
+  const { stay = [], move = [] } = Object.groupBy(items.slice(0, at), (item) =>
+    matches(item) ? 'move' : 'stay',
   );
   return [...stay, ...items.slice(at, at + 1), ...move, ...items.slice(at + 1)];
 }
@@ -95,10 +95,10 @@ export function sinceAccepted<T extends BackupManifest>(
   const limit = (parseObjectKey(accepted)?.time.getTime() ?? Infinity) + SKEW;
   const isCovered = ({ key, finished }: BackupManifest): boolean =>
     isAccepted(key, acceptance) && (modified?.get(key) ?? finished).getTime() <= limit;
-  const open = history.slice(history.findIndex((each) => !isCovered(each)));
+  const remaining = history.slice(history.findIndex((backup) => !isCovered(backup)));
   return acceptedName(acceptance) !== undefined
-    ? dropMisdatedOfOtherClusters(open, accepted, modified)
-    : open;
+    ? dropMisdatedOfOtherClusters(remaining, accepted, modified)
+    : remaining;
 }
 
 /**
@@ -106,12 +106,12 @@ export function sinceAccepted<T extends BackupManifest>(
  * their clock was ahead.
  */
 function dropMisdatedOfOtherClusters<T extends BackupManifest>(
-  open: readonly T[],
+  remaining: readonly T[],
   accepted: string,
   modified?: StoredTimes,
 ): T[] {
   const { clusterId = '', time = new Date(0) } = parseObjectKey(accepted) ?? {};
-  return open.filter(({ key, cluster, started }) => {
+  return remaining.filter(({ key, cluster, started }) => {
     const stored = modified?.get(key) ?? started;
     return !isAhead(started, stored) || stored >= time || cluster.id.startsWith(clusterId);
   });
@@ -128,8 +128,8 @@ const byLog = (a: RaftPosition, b: RaftPosition): number => a.index - b.index ||
  * an old snapshot. By that measure alone, the backups made since would be deleted first. If the two measures disagree,
  * neither backup surpasses the other, and retention keeps both.
  */
-export function surpasses(one: BackupManifest, other: BackupManifest): boolean {
-  return byLog(one.raft, other.raft) >= 0 && byStart(one, other) > 0;
+export function surpasses(backup: BackupManifest, other: BackupManifest): boolean {
+  return byLog(backup.raft, other.raft) >= 0 && byStart(backup, other) > 0;
 }
 
 function byStart(a: BackupManifest, b: BackupManifest): number {

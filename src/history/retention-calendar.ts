@@ -20,29 +20,29 @@ export interface FirstOfPeriod {
   readonly name: string;
 }
 
-const HOUR = 3_600_000;
-const DAY = 24 * HOUR;
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
 
 /** Returns the number of days since 1970-01-01, which was a Thursday. */
-const dayOf = (time: number): number => Math.floor(time / DAY);
+const dayNumber = (time: number): number => Math.floor(time / DAY_MS);
 
 /** For each length of period, a function that numbers the periods consecutively, in UTC. */
-const NUMBER_OF: Readonly<Record<Period, (time: number) => number>> = {
-  hourly: (time) => Math.floor(time / HOUR),
-  daily: dayOf,
-  weekly: (time) => Math.floor((dayOf(time) + 3) / 7),
+const PERIOD_NUMBER: Readonly<Record<Period, (time: number) => number>> = {
+  hourly: (time) => Math.floor(time / HOUR_MS),
+  daily: dayNumber,
+  weekly: (time) => Math.floor((dayNumber(time) + 3) / 7),
   monthly: (time) => new Date(time).getUTCFullYear() * 12 + new Date(time).getUTCMonth(),
   yearly: (time) => new Date(time).getUTCFullYear(),
 };
 
-function nameOf(period: Period, time: number): string {
+function periodName(period: Period, time: number): string {
   const text = new Date(time).toISOString();
   if (period === 'hourly') return `${text.slice(0, 13)}h`;
   if (period !== 'weekly') return text.slice(0, { daily: 10, monthly: 7, yearly: 4 }[period]);
   // An ISO week belongs to the year of its Thursday.
-  const thursday = NUMBER_OF.weekly(time) * 7;
-  const year = NUMBER_OF.yearly(thursday * DAY);
-  const week = Math.floor((thursday - dayOf(Date.UTC(year))) / 7) + 1;
+  const thursday = PERIOD_NUMBER.weekly(time) * 7;
+  const year = PERIOD_NUMBER.yearly(thursday * DAY_MS);
+  const week = Math.floor((thursday - dayNumber(Date.UTC(year))) / 7) + 1;
   return `${year}-W${String(week).padStart(2, '0')}`;
 }
 
@@ -56,13 +56,13 @@ export function firstOfPeriods(backups: readonly Dated[], calendar: Calendar, no
   return PERIODS.toReversed().flatMap((period) => {
     const count = calendar[period] ?? 0;
     if (count === 0) return [];
-    const numberOf = NUMBER_OF[period];
-    const firsts = new Map(backups.toReversed().map((backup) => [numberOf(backup.time), backup]));
+    const periodNumber = PERIOD_NUMBER[period];
+    const firsts = new Map(backups.toReversed().map((backup) => [periodNumber(backup.time), backup]));
     const newestFirst = [...firsts].sort(([a], [b]) => b - a);
-    const current = numberOf(now.getTime());
+    const current = periodNumber(now.getTime());
     const ahead = newestFirst.filter(([number]) => number > current).length;
     return newestFirst
       .slice(0, ahead + count)
-      .map(([, { key, time }]) => ({ key, period, name: nameOf(period, time) }));
+      .map(([, { key, time }]) => ({ key, period, name: periodName(period, time) }));
   });
 }

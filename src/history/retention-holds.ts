@@ -41,7 +41,7 @@ export interface Hold {
 export function holdingBreaks(
   history: History,
   newest: ListedBackup,
-  view: Viewpoint,
+  context: Viewpoint,
   doubtful: ReadonlySet<string>,
 ): Break[] {
   const trusted = {
@@ -49,9 +49,9 @@ export function holdingBreaks(
     backups: history.backups.filter(({ key }) => !doubtful.has(key)),
     marks: history.marks.filter(({ key }) => !doubtful.has(key)),
   };
-  const views = doubtful.size === 0 ? [history] : [trusted, history];
-  const breaks = views
-    .flatMap((each) => findBreaks(each, newest, view))
+  const variants = doubtful.size === 0 ? [history] : [trusted, history];
+  const breaks = variants
+    .flatMap((variant) => findBreaks(variant, newest, context))
     .filter(({ isOfPredecessor }) => isOfPredecessor !== true);
   return [...new Map(breaks.map((each) => [each.message + each.lacks, each])).values()].sort(byScope);
 }
@@ -99,8 +99,8 @@ export function lossOfPredecessors(
   earlier: readonly ListedBackup[],
   breaks: readonly Break[],
 ): ReportedLoss[] {
-  const isTold = breaks.some(({ kind }) => kind === 'OtherCluster');
-  if (earlier.length === 0 || isTold) return [];
+  const isCovered = breaks.some(({ kind }) => kind === 'OtherCluster');
+  if (earlier.length === 0 || isCovered) return [];
   return [{ what: `the data of an earlier cluster with this name, whose ${earlier.length} backup(s) stay` }];
 }
 
@@ -134,19 +134,20 @@ export function rulesOfRestores(
  */
 export function rulesOfDecisions(
   history: History,
-  line: Line,
+  lineage: Line,
   unwanted: ReadonlySet<string>,
   isThinned: boolean,
 ): Rule[] {
-  const { whole, steps, accepted = '' } = line;
-  const witness = witnessOfOrigin(history, line, unwanted);
+  const { backups, compared, accepted = '' } = lineage;
+  const witness = findBackupShowingOrigin(history, lineage, unwanted);
   const oldest =
-    whole.find((each) => isOrdinary(each) && (each.key === witness || !unwanted.has(each.key)))?.key ?? '';
-  const start = whole.length - steps.length;
-  const first = whole[start]?.key ?? '';
+    backups.find((backup) => isOrdinary(backup) && (backup.key === witness || !unwanted.has(backup.key)))
+      ?.key ?? '';
+  const start = backups.length - compared.length;
+  const first = backups[start]?.key ?? '';
   // Once the accepted backup is deleted, only its key shows which backups came before it. So that backup stays if the
   // keys are out of order, as after a wrong clock or with the times of a copy.
-  const isMisdated = start > 0 && whole.some(({ key }, at) => (at < start ? key > first : key < first));
+  const isMisdated = start > 0 && backups.some(({ key }, at) => (at < start ? key > first : key < first));
   const isBoundary = (key: string): boolean =>
     (isMisdated && key === first) ||
     ((isThinned || witness !== undefined) && key > oldest && backupName(key) === backupName(accepted));
@@ -155,8 +156,8 @@ export function rulesOfDecisions(
     history.restores.flatMap(({ beside, takesOver }) => (takesOver === true ? beside : [])),
   );
   const implied = new Set(
-    steps.flatMap(({ takeOver }, at) =>
-      takeOver && takeOver.key === undefined ? steps[at - 1]?.backup.key : [],
+    compared.flatMap(({ takeOver }, at) =>
+      takeOver && takeOver.key === undefined ? compared[at - 1]?.backup.key : [],
     ),
   );
   return [
@@ -175,18 +176,18 @@ export function rulesOfDecisions(
  * other one, and would seem to have lost its data. Returns undefined if no such backup exists, or one is kept anyway.
  * @param unwanted the keys of the backups that have no other reason to be kept
  */
-function witnessOfOrigin(
+function findBackupShowingOrigin(
   { backups }: History,
-  { whole }: Line,
+  lineage: Line,
   unwanted: ReadonlySet<string>,
 ): string | undefined {
-  const ordinary = whole.filter(isOrdinary);
-  const [origins, newest] = [new Set(whole.map(({ origin }) => origin)), ordinary.at(-1)];
+  const eligible = lineage.backups.filter(isOrdinary);
+  const [origins, newest] = [new Set(lineage.backups.map(({ origin }) => origin)), eligible.at(-1)];
   const others = backups.filter(
-    (each) => isOrdinary(each) && !origins.has(each.origin) && each.cluster.id === newest?.cluster.id,
+    (backup) => isOrdinary(backup) && !origins.has(backup.origin) && backup.cluster.id === newest?.cluster.id,
   );
   const [end = ''] = [...new Map(others.map(({ origin, key }) => [origin, key])).values()].sort();
-  const before = ordinary.filter(({ origin, key }) => origin === newest?.origin && key < end);
+  const before = eligible.filter(({ origin, key }) => origin === newest?.origin && key < end);
   return before.every(({ key }) => unwanted.has(key)) ? before.at(-1)?.key : undefined;
 }
 
@@ -219,10 +220,10 @@ const isAbandoned = ({ modified }: Leftover, { now, abandonedAfter }: Grace): bo
  */
 export function expectedBackups(
   leftovers: readonly Leftover[],
-  { whole, accepted }: Line,
+  { backups, accepted }: Line,
   grace: Grace,
 ): ListedBackup[] {
-  const acceptance = acceptanceIn(whole, accepted);
+  const acceptance = acceptanceIn(backups, accepted);
   return leftovers.flatMap((leftover) => {
     const { manifest, modified } = leftover;
     if (manifest === undefined || isAccepted(manifest.key, acceptance)) return [];
@@ -297,11 +298,13 @@ export function lastOfOtherServers(
   if (isOfOperator(verified) || server === undefined) return new Set();
   const own = [server, ...addresses];
   const others = history.filter(
-    (each) =>
-      each.kind !== 'pre-restore' && each.cluster.id === verified.cluster.id && isFromElsewhere(each, own),
+    (backup) =>
+      backup.kind !== 'pre-restore' &&
+      backup.cluster.id === verified.cluster.id &&
+      isFromElsewhere(backup, own),
   );
   const acceptance = acceptanceIn(history, accepted);
-  const last = [...new Map(others.map((each) => [serverOf(each), each.key])).values()].sort();
+  const last = [...new Map(others.map((backup) => [serverOf(backup), backup.key])).values()].sort();
   return new Set(last.slice(-MAX_OTHER_SERVERS).filter((key) => !isAccepted(key, acceptance)));
 }
 

@@ -63,7 +63,7 @@ export function findAgeInMonths(
 ): AgeInMonths | undefined {
   if (ambiguousMaxAge === undefined) return undefined;
   const ageOf = (key: string): number => now.getTime() - (parseObjectKey(key)?.time ?? now).getTime();
-  const key = keys.toSorted().find((each) => ageOf(each) >= 10 * maxAge);
+  const key = keys.toSorted().find((backupKey) => ageOf(backupKey) >= 10 * maxAge);
   return key === undefined ? undefined : { maxAge: ambiguousMaxAge, key };
 }
 
@@ -106,12 +106,12 @@ export function isCalendarOnly({ maxCount, maxAge, keep }: Limits): boolean {
  */
 export function applyLimits(candidates: readonly Candidate[], limits: Limits, now: Date): Assessment[] {
   if (!hasLimit(limits)) return candidates.map(({ key }) => ({ key, reasons: ['NoLimit'] }));
-  const groups = Map.groupBy(candidates, groupOf);
+  const groups = Map.groupBy(candidates, limitGroup);
   const lastStart = candidates.reduce((last, { started }) => Math.max(last, started.getTime()), 0);
   return [...groups.values()].flatMap((group) => assessGroup(group, lastStart, limits, now));
 }
 
-function groupOf({ kind, mayBeOnlyCopy, manifest }: Candidate): string {
+function limitGroup({ kind, mayBeOnlyCopy, manifest }: Candidate): string {
   if (manifest?.isTest === true) return 'test';
   if (mayBeOnlyCopy) return 'only-copy';
   return kind === 'manual' ? 'scheduled' : kind;
@@ -131,7 +131,7 @@ function assessGroup(
   now: Date,
 ): Assessment[] {
   const counts = countDisplacing(group);
-  const newest = group.filter((each) => counts.get(each) === 0);
+  const newest = group.filter((candidate) => counts.get(candidate) === 0);
   return group.map((candidate) => {
     const { key } = candidate;
     const count = counts.get(candidate) ?? 0;
@@ -140,7 +140,7 @@ function assessGroup(
     if (count === 0) return keptAsNewest(candidate, lastStart);
     if (exceeds === undefined)
       return { key, reasons: [candidate.mayBeOnlyCopy ? 'ReplacedData' : 'WithinLimits'] };
-    const newer = newest.find((each) => displaces(each, candidate))?.key;
+    const newer = newest.find((other) => displaces(other, candidate))?.key;
     return newer === undefined ? keptAsNewest(candidate, lastStart) : { key, reasons: [], exceeds, newer };
   });
 }
@@ -167,9 +167,9 @@ function exceededLimit(
  * Whether one backup counts as newer than another for the limits. Archived and damaged backups are compared by their
  * start times alone. They cannot be checked, so they displace no readable backup.
  */
-function displaces(one: Candidate, other: Candidate): boolean {
-  if (other.manifest === undefined) return one.started > other.started;
-  return one.manifest !== undefined && surpasses(one.manifest, other.manifest);
+function displaces(candidate: Candidate, other: Candidate): boolean {
+  if (other.manifest === undefined) return candidate.started > other.started;
+  return candidate.manifest !== undefined && surpasses(candidate.manifest, other.manifest);
 }
 
 /** Counts for each backup how many others displace it. See {@link displaces}. */
@@ -222,9 +222,9 @@ export function splitByScope(scope: Scope): {
   const older = new Set(history.filter(({ started }) => started <= verified.started).map(({ key }) => key));
   for (const manifest of manifests) {
     const { key } = manifest;
-    const exemption = exemptionOf(manifest, scope);
+    const exemption = findExemption(manifest, scope);
     if (exemption !== undefined) exempt.push(exemption);
-    else if (older.has(key)) candidates.push(candidateOf(manifest, scope));
+    else if (older.has(key)) candidates.push(toLimitedBackup(manifest, scope));
     else exempt.push({ key, reasons: ['AfterVerified'] });
   }
   // Only the key of an archived backup is known. It does not name the origin, so the backup is exempt if two origins
@@ -236,14 +236,14 @@ export function splitByScope(scope: Scope): {
     if (candidate) candidates.push(candidate);
     else exempt.push({ key, reasons: ['Archived'] });
   }
-  return { candidates: candidates.map(markOnlyCopy), exempt, timeline: timelineOf(candidates, scope) };
+  return { candidates: candidates.map(markOnlyCopy), exempt, timeline: buildTimeline(candidates, scope) };
 }
 
 /**
  * Prepares a backup for the limits. A damaged backup loses its manifest here, so it is treated like an archived one: it
  * is compared by its date, and displaces no readable backup.
  */
-function candidateOf(manifest: ListedBackup, { damaged }: Scope): Found {
+function toLimitedBackup(manifest: ListedBackup, { damaged }: Scope): Found {
   const { key, kind, started } = manifest;
   return { key, kind, started, ...(damaged?.has(key) !== true && { manifest }) };
 }
@@ -252,14 +252,14 @@ function candidateOf(manifest: ListedBackup, { damaged }: Scope): Found {
  * Returns the cluster's backups in the order in which they were made. Archived ones are placed by the time in their
  * keys.
  */
-function timelineOf(candidates: readonly Found[], scope: Scope): Timed[] {
-  const timeline: Timed[] = scope.history.filter((each) => exemptionOf(each, scope) === undefined);
+function buildTimeline(candidates: readonly Found[], scope: Scope): Timed[] {
+  const timeline: Timed[] = scope.history.filter((backup) => findExemption(backup, scope) === undefined);
   const archived = candidates.filter(
     ({ key, manifest }) => manifest === undefined && !scope.damaged?.has(key),
   );
   for (const { key, kind, started } of archived) {
     // The verified backup is later than every archived one here, so the search always finds a position.
-    const at = timeline.findIndex((each) => each.started > started);
+    const at = timeline.findIndex((backup) => backup.started > started);
     timeline.splice(at, 0, { key, kind, started, finished: started });
   }
   return timeline;
@@ -285,7 +285,7 @@ const ADVICE = '. Delete it manually if it is no longer needed';
  * another cluster ID or origin are exempt, because a cluster that was rebuilt under its old name, or restored
  * elsewhere, must not delete the other cluster's backups. So are backups that have failed a check.
  */
-function exemptionOf(
+function findExemption(
   { key, cluster, origin }: BackupManifest,
   { verified, failedChecks }: Scope,
 ): Assessment | undefined {

@@ -22,7 +22,7 @@ export interface Timeline {
  * Whether a pin names a backup. The path prefix is ignored, because it differs in a copy. A short ID that fits two
  * backups pins both.
  */
-function isPinOf(pin: string, key: string): boolean {
+function pinMatches(pin: string, key: string): boolean {
   return isShortId(pin) ? shortId(key) === pin : `/${key}`.endsWith(`/${backupName(pin)}`);
 }
 
@@ -31,7 +31,7 @@ function isPinOf(pin: string, key: string): boolean {
  * @param keys the keys of all snapshots, including unusable ones, since a pin of such a snapshot is no typo
  */
 export function unmatchedPins(pinned: readonly string[], keys: readonly string[]): string[] {
-  return pinned.filter((pin) => !keys.some((key) => isPinOf(pin, key)));
+  return pinned.filter((pin) => !keys.some((key) => pinMatches(pin, key)));
 }
 
 /**
@@ -44,22 +44,22 @@ export function applyRules(
 ): Assessment[] {
   const { pinned = [], minAge = 0 } = limits;
   const periods = periodsByKey(limits, timeline);
-  const started = new Map(timeline.backups.map((each) => [each.key, each.started]));
+  const started = new Map(timeline.backups.map((backup) => [backup.key, backup.started]));
   const isYoung = (key: string): boolean => {
     const times = [timeline.modified?.get(key), started.get(key)].map((time) => time?.getTime() ?? 0);
     return minAge > 0 && timeline.now.getTime() - Math.max(...times) < minAge;
   };
-  return assessed.map((each) => {
-    const { key, reasons } = each;
+  return assessed.map((assessment) => {
+    const { key, reasons } = assessment;
     const details = new Map(periods.get(key));
     if (isYoung(key)) details.set('MinAge', ` ${formatDuration(minAge)}`);
-    const pin = pinned.some((one) => isPinOf(one, key)) ? (['Pinned'] as const) : [];
+    const pin = pinned.some((name) => pinMatches(name, key)) ? (['Pinned'] as const) : [];
     const more = [...pin, ...details.keys()];
-    if (more.length === 0) return each;
+    if (more.length === 0) return assessment;
     return {
-      ...each,
+      ...assessment,
       reasons: [...reasons, ...more],
-      details: { ...each.details, ...Object.fromEntries(details) },
+      details: { ...assessment.details, ...Object.fromEntries(details) },
     };
   });
 }

@@ -132,13 +132,13 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
       key,
       reasons: ['NoneVerified'],
     }));
-    return planOf(all);
+    return toPlan(all);
   }
-  const judged = judgeRun(stored, verified, policy, now);
-  const { newest, line } = judged;
+  const evaluation = evaluateRun(stored, verified, policy, now);
+  const { newest, lineage } = evaluation;
   const ruled = assessByRules(stored, newest, policy, now);
   const missing = findMissing(
-    expectedBackups(withoutObject, line, grace),
+    expectedBackups(withoutObject, lineage, grace),
     { ...stored, verified: newest },
     policy,
     now,
@@ -157,21 +157,21 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   const plan = {
     ...(missingPins.length > 0 && { missingPins }),
     ...(ageInMonths && { ageInMonths }),
-    ...planOf(hasLimit(policy) ? addSafeguards(assessed, judged, stored, policy) : assessed),
+    ...toPlan(hasLimit(policy) ? addSafeguards(assessed, evaluation, stored, policy) : assessed),
   };
-  return { ...findingsOf(judged, missing), ...plan };
+  return { ...reportFindings(evaluation, missing), ...plan };
 }
 
 /**
  * Returns what a plan reports besides its decisions: the hold, the breaks and the kept losses.
  * @param missing the keys of missing snapshots that the rules would keep
  */
-function findingsOf(
-  { newest, line, breaks, ofStrangers }: Judged,
+function reportFindings(
+  { newest, lineage, breaks, ofStrangers }: RunEvaluation,
   missing: readonly string[],
 ): Omit<RetentionPlan, 'keep' | 'delete'> {
   const further = [
-    ...lossOfPredecessors(predecessorsOn(line, newest), breaks),
+    ...lossOfPredecessors(predecessorsOn(lineage, newest), breaks),
     ...lossOfStrangers(ofStrangers, breaks),
   ];
   const held =
@@ -189,27 +189,32 @@ function findingsOf(
 }
 
 /** Builds the history from the stored backups, and finds the lineage and the open breaks of the verified backup. */
-function judgeRun(stored: StoredBackups, verified: BackupManifest, policy: Limits, now: Date): Judged {
+function evaluateRun(
+  stored: StoredBackups,
+  verified: BackupManifest,
+  policy: Limits,
+  now: Date,
+): RunEvaluation {
   const { manifests, modified, past, failedChecks = new Map<string, string>(), damaged = [] } = stored;
   const newest: ListedBackup = { ...verified, stored: modified?.get(verified.key) };
   const others = manifests
     .filter(({ key }) => key !== verified.key)
-    .map((each): ListedBackup => ({ ...each, stored: modified?.get(each.key) }));
+    .map((backup): ListedBackup => ({ ...backup, stored: modified?.get(backup.key) }));
   const history = { ...past, backups: [...others, newest].sort(byKey) };
-  const ordered = orderOf(history.backups, newest, modified);
+  const ordered = orderOwnBackups(history.backups, newest, modified);
   const doubtful = new Set([...failedChecks.keys(), ...damaged]);
-  const line = lineOf(history, newest, stored);
-  const period = policy.keepLostFor ?? keepLostForAt(line.whole, newest);
-  const breaks = keepLosses(holdingBreaks(history, newest, stored, doubtful), line.whole, period);
+  const lineage = lineOf(history, newest, stored);
+  const period = policy.keepLostFor ?? keepLostForAt(lineage.backups, newest);
+  const breaks = keepLosses(holdingBreaks(history, newest, stored, doubtful), lineage.backups, period);
   const strangers = hasLimit(policy)
-    ? backupsOfStrangers(line, newest).slice(0, MAX_OTHER_SERVERS).flat()
+    ? backupsOfStrangers(lineage, newest).slice(0, MAX_OTHER_SERVERS).flat()
     : [];
   return {
     history,
     newest,
-    line,
+    lineage,
     older: ordered.slice(0, ordered.indexOf(newest) + 1),
-    good: ordered.findLast((each) => isOrdinary(each) && !doubtful.has(each.key)),
+    good: ordered.findLast((backup) => isOrdinary(backup) && !doubtful.has(backup.key)),
     breaks: breaks.filter((each) => isOpenAt(each, now)),
     datingLosses: backupsDatingLosses(breaks, now),
     ofStrangers: new Set(strangers.map(({ key }) => key)),
@@ -217,7 +222,7 @@ function judgeRun(stored: StoredBackups, verified: BackupManifest, policy: Limit
 }
 
 /** Returns the backups with the origin of the verified backup, oldest first. */
-function orderOf(
+function orderOwnBackups(
   backups: readonly ListedBackup[],
   verified: ListedBackup,
   modified: StoredTimes | undefined,
@@ -234,7 +239,7 @@ function assessByRules(
   now: Date,
 ): Assessment[] {
   const { archived = [], failedChecks = new Map<string, string>() } = stored;
-  const ordered = orderOf(stored.manifests, verified, stored.modified);
+  const ordered = orderOwnBackups(stored.manifests, verified, stored.modified);
   const history = ordered.slice(0, ordered.indexOf(verified) + 1);
   const { candidates, exempt, timeline } = splitByScope({
     ...stored,
@@ -271,16 +276,16 @@ function findMissing(
   };
   // A backup that is later than the verified one is not reported, because a later run may be deleting it right now.
   const isKept = ({ reasons }: Assessment): boolean => reasons.some((reason) => reason !== 'AfterVerified');
-  return assessByRules(all, stored.verified, policy, now).flatMap((each) =>
-    keys.has(each.key) && isKept(each) ? each.key : [],
+  return assessByRules(all, stored.verified, policy, now).flatMap((assessment) =>
+    keys.has(assessment.key) && isKept(assessment) ? assessment.key : [],
   );
 }
 
 /** What retention has worked out about the verified backup. */
-interface Judged {
+interface RunEvaluation {
   readonly history: History;
   readonly newest: ListedBackup;
-  readonly line: Line;
+  readonly lineage: Line;
   /** The backups with the origin of the verified backup, oldest first, up to and including that backup. */
   readonly older: readonly ListedBackup[];
   /** The last eligible backup of that origin that is not damaged and has not failed a check. */
@@ -295,17 +300,20 @@ interface Judged {
 /** Adds the safeguards: the reasons to keep a backup that apply whatever the limits are. */
 function addSafeguards(
   assessed: readonly Assessment[],
-  judged: Judged,
+  evaluation: RunEvaluation,
   stored: StoredBackups,
   policy: Limits,
 ): Assessment[] {
-  const { history, newest, line, older, good, breaks, datingLosses, ofStrangers } = judged;
-  const run = { ...stored, accepted: line.accepted };
+  const { history, newest, lineage, older, good, breaks, datingLosses, ofStrangers } = evaluation;
+  const run = { ...stored, accepted: lineage.accepted };
   const [ofOtherServers, hasNewServers] = [
     lastOfOtherServers(older, newest, run),
     isFirstOfNewServers(older, newest, run),
   ];
-  const [unwanted, withData] = [unwantedOf(assessed), new Set(breaks.flatMap((each) => each.withData))];
+  const [unwanted, withData] = [
+    keysWithoutReason(assessed),
+    new Set(breaks.flatMap((each) => each.withData)),
+  ];
   const guarded = addReasons(assessed, [
     ['Held', () => breaks[0]?.keepsAll === true],
     ['Verified', (key) => key === newest.key],
@@ -323,27 +331,27 @@ function addSafeguards(
   ]);
   const isThinned = policy.keep !== undefined || (policy.pinned ?? []).length > 0;
   // These rules come last, because they depend on what the other rules keep.
-  return addReasons(guarded, rulesOfDecisions(history, line, unwantedOf(guarded), isThinned));
+  return addReasons(guarded, rulesOfDecisions(history, lineage, keysWithoutReason(guarded), isThinned));
 }
 
-function unwantedOf(assessed: readonly Assessment[]): Set<string> {
+function keysWithoutReason(assessed: readonly Assessment[]): Set<string> {
   return new Set(assessed.filter(({ reasons }) => reasons.length === 0).map(({ key }) => key));
 }
 
 function addReasons(assessed: readonly Assessment[], rules: readonly Rule[]): Assessment[] {
-  return assessed.map((each) => {
-    const more = rules.filter(([, applies]) => applies(each.key)).map(([reason]) => reason);
-    return { ...each, reasons: [...each.reasons, ...more] };
+  return assessed.map((assessment) => {
+    const more = rules.filter(([, applies]) => applies(assessment.key)).map(([reason]) => reason);
+    return { ...assessment, reasons: [...assessment.reasons, ...more] };
   });
 }
 
-function planOf(assessed: readonly Assessment[]): RetentionPlan {
+function toPlan(assessed: readonly Assessment[]): RetentionPlan {
   const keep: Kept[] = [];
   const deletions: Deletion[] = [];
-  for (const each of assessed.toSorted(byKey)) {
-    const { key, reasons, newer } = each;
-    const because = explain(each);
-    const periods = periodsOf(each);
+  for (const assessment of assessed.toSorted(byKey)) {
+    const { key, reasons, newer } = assessment;
+    const because = explain(assessment);
+    const periods = periodsOf(assessment);
     if (reasons.length > 0) keep.push({ key, because, reasons, ...(periods.length > 0 && { periods }) });
     else deletions.push({ key, because, ...(newer !== undefined && { newer }) });
   }
@@ -373,7 +381,7 @@ export interface SourceAndCopy {
 export function wantedInCopy(lists: SourceAndCopy, policy: RetentionPolicy, now: Date): ListedBackup[] {
   const { source, copy, past, latest: verified, modified, accepted, addresses } = lists;
   const present = new Set(copy.map(({ key }) => key));
-  const manifests = [...new Map([...copy, ...source].map((each) => [each.key, each])).values()];
+  const manifests = [...new Map([...copy, ...source].map((backup) => [backup.key, backup])).values()];
   const stored = { verified, manifests, past, modified, accepted, addresses, withoutObject: [] };
   const kept = new Set(planRetention(stored, policy, now).keep.map(({ key }) => key));
   return source.filter(({ key }) => kept.has(key) && !present.has(key));

@@ -54,7 +54,7 @@ export interface Verdict {
   /** The restores that may have replaced the data of `latest`, oldest first. */
   readonly restores: readonly Restore[];
   /** The eligible backups in the lineage of `latest` since the last acceptance or take-over. */
-  readonly open: readonly ListedBackup[];
+  readonly sinceDecision: readonly ListedBackup[];
   /** The backups of earlier clusters with the same name that no person has decided against. */
   readonly predecessors: readonly ListedBackup[];
 }
@@ -63,19 +63,19 @@ export interface Verdict {
 export function judge(history: History, query: LatestQuery): Verdict {
   const latest = latestBackup(history.backups, query.now, query);
   if (latest === undefined)
-    return { latest, doubts: [], breaks: [], against: [], restores: [], open: [], predecessors: [] };
+    return { latest, doubts: [], breaks: [], against: [], restores: [], sinceDecision: [], predecessors: [] };
   const { before } = query;
   const backups = history.backups.filter(({ started }) => before === undefined || started < before);
   const past = { ...history, backups: backups.map(withoutLegacyCounts) };
   const chosen = isChosenLater(history, latest, query) ? { ...query, accepted: latest.key } : query;
-  const line = lineOf({ ...history, backups }, latest, chosen);
+  const lineage = lineOf({ ...history, backups }, latest, chosen);
   const found = findBreaks(past, withoutLegacyCounts(latest), chosen);
-  const breaks = keepLosses(found, line.whole, keepLostForAt(line.whole, latest)).filter((each) =>
+  const breaks = keepLosses(found, lineage.backups, keepLostForAt(lineage.backups, latest)).filter((each) =>
     isOpenAt(each, query.now),
   );
   const against = breaksAgainst(
     breaks,
-    before === undefined ? line : lineOf(history, latest, chosen),
+    before === undefined ? lineage : lineOf(history, latest, chosen),
     latest,
   );
   const restores = restoresAgainst(history, latest, query);
@@ -87,7 +87,7 @@ export function judge(history: History, query: LatestQuery): Verdict {
       message,
       ...(engine && { engine: engine.id }),
     })),
-    ...doubtsOfStrangers(line, latest, against, query),
+    ...doubtsOfStrangers(lineage, latest, against, query),
     ...doubtsOfOrigins({ ...history, backups }, latest, chosen),
   ];
   return {
@@ -96,10 +96,10 @@ export function judge(history: History, query: LatestQuery): Verdict {
     breaks,
     against,
     restores,
-    open: sinceTakeOver(line.steps)
+    sinceDecision: sinceTakeOver(lineage.compared)
       .map(({ backup }) => backup)
       .filter(isOrdinary),
-    predecessors: predecessorsOn(line, latest),
+    predecessors: predecessorsOn(lineage, latest),
   };
 }
 
@@ -141,7 +141,7 @@ export function messagesBesidesPredecessors({
  * `latest` is then known to be neither an empty successor nor a clone.
  */
 function isChosenLater(history: History, latest: ListedBackup, query: LatestQuery): boolean {
-  const first = query.before && lineOf(history, latest, query).steps[0]?.backup;
+  const first = query.before && lineOf(history, latest, query).compared[0]?.backup;
   return (
     first !== undefined &&
     first.started > latest.started &&
@@ -167,10 +167,10 @@ function restoresAgainst(
   const newest = latestBackup(history.backups, query.now, query) ?? latest;
   const isBehind = (restore: Restore): boolean => (restoredKey(history.backups, restore) ?? '') < latest.key;
   return open.filter(
-    (each) =>
-      timeOfRestore(each) < before.getTime() ||
-      replacesCluster(each, latest) ||
-      (isAfter(each, newest) && isBehind(each)),
+    (restore) =>
+      timeOfRestore(restore) < before.getTime() ||
+      replacesCluster(restore, latest) ||
+      (isAfter(restore, newest) && isBehind(restore)),
   );
 }
 
@@ -185,13 +185,13 @@ export function doubtsOfRestores(
   restores: readonly Restore[],
 ): Doubt[] {
   const { key } = latest;
-  const last = restores.findLast((each) => !wasTest(each, latest));
+  const last = restores.findLast((restore) => !wasTest(restore, latest));
   const others = Map.groupBy(restores.toReversed(), (restore) => restoredKey(backups, restore));
   others.delete(key);
   const start = `backup ${nameOf(key)} may have data that was discarded`;
   // A short ID is looked up in this folder, so a backup from elsewhere needs its full name.
   const named = (other: string): string =>
-    backups.some((each) => each.key === other) ? nameOf(other) : other;
+    backups.some((backup) => backup.key === other) ? nameOf(other) : other;
   return [...others].map(([alternative, [restore]]) =>
     alternative === undefined
       ? {
@@ -214,8 +214,8 @@ export function doubtsOfRestores(
  * still has that data.
  * @param lineage must include the backups after `before`
  */
-function breaksAgainst(breaks: readonly Break[], { whole }: Line, latest: ListedBackup): Break[] {
-  const keys = whole.map(({ key }) => key);
+function breaksAgainst(breaks: readonly Break[], lineage: Line, latest: ListedBackup): Break[] {
+  const keys = lineage.backups.map(({ key }) => key);
   const later = new Set(keys.slice(keys.indexOf(latest.key) + 1));
   const isLostLater = ({ kind, firstBad = '' }: Break): boolean =>
     kind === 'EntriesLost' && later.has(firstBad);
@@ -227,12 +227,12 @@ function breaksAgainst(breaks: readonly Break[], { whole }: Line, latest: Listed
  * members have changed opens no break until the cluster's next backup, so only the named servers can reveal it.
  */
 function doubtsOfStrangers(
-  line: Line,
+  lineage: Line,
   latest: ListedBackup,
   against: readonly Break[],
   query: LatestQuery,
 ): Doubt[] {
-  const own = lastOfNamedServers(line, latest, query);
+  const own = lastOfNamedServers(lineage, latest, query);
   if (own === undefined || against.some(({ kind }) => kind !== 'EntriesLost')) return [];
   return [{ reason: 'OtherServers', alternative: own.key, message: strangerMessage(latest, own) }];
 }
@@ -245,22 +245,23 @@ function doubtsOfStrangers(
  */
 function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQuery): Doubt[] {
   const others = history.backups.filter(
-    (each) => isOrdinary(each) && each.origin !== latest.origin && each.cluster.id === latest.cluster.id,
+    (backup) =>
+      isOrdinary(backup) && backup.origin !== latest.origin && backup.cluster.id === latest.cluster.id,
   );
   const isAsked = query.origin !== undefined && query.origin === latest.origin;
-  const mayBeNewerOfSameServers = (each: ListedBackup): boolean =>
-    (byFinish(each, latest) > 0 ||
-      (each.raft.index > latest.raft.index && Number(each.stored) > Number(latest.stored))) &&
-    !isOtherLog(each, latest);
+  const mayBeNewerOfSameServers = (backup: ListedBackup): boolean =>
+    (byFinish(backup, latest) > 0 ||
+      (backup.raft.index > latest.raft.index && Number(backup.stored) > Number(latest.stored))) &&
+    !isOtherLog(backup, latest);
   // A clone that has replaced its servers no longer shows another log, but its Raft index is still behind.
-  const isOfOtherServers = (each: ListedBackup): boolean =>
-    isOtherLog(each, latest) ||
-    (each.finished <= latest.started &&
-      latest.raft.index < each.raft.index &&
+  const isOfOtherServers = (backup: ListedBackup): boolean =>
+    isOtherLog(backup, latest) ||
+    (backup.finished <= latest.started &&
+      latest.raft.index < backup.raft.index &&
       latest.raft.members !== undefined);
   const other = isAsked
     ? others.findLast(mayBeNewerOfSameServers)
-    : others.findLast((each) => isOfOtherServers(each) && !isSuperseded(history, each, latest, query));
+    : others.findLast((backup) => isOfOtherServers(backup) && !isSuperseded(history, backup, latest, query));
   if (other === undefined) return [];
   const [theirs, which] = [
     other.origin ?? 'none',
@@ -282,9 +283,9 @@ function isSuperseded(
   latest: ListedBackup,
   query: LatestQuery,
 ): boolean {
-  const { whole, steps } = lineOf(history, latest, query);
+  const { backups, compared } = lineOf(history, latest, query);
   const decided =
-    steps.findLast(({ takeOver }) => takeOver !== undefined) ??
-    (steps.length < whole.length ? steps[0] : undefined);
+    compared.findLast(({ takeOver }) => takeOver !== undefined) ??
+    (compared.length < backups.length ? compared[0] : undefined);
   return decided !== undefined && decided.backup.started > other.started;
 }

@@ -119,8 +119,8 @@
   says: An acceptance ends no hold.
   plant:
     file: history/line.ts
-    replace: const { key, open } = parts.reduce(
-    with: const { key, open } = [Object.fromEntries([['open', whole]])].reduce(
+    replace: const { key, rest } = parts.reduce(
+    with: const { key, rest } = [Object.fromEntries([['rest', lineage]])].reduce(
   history:
     site: servers
     seed: 1

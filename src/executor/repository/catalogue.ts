@@ -114,7 +114,7 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   const invalid = failed.toSorted(byKey).map(({ failure }) => failure.words);
   const archivedKeys = new Set(failed.filter(({ reason }) => reason === 'archived').map(({ key }) => key));
   const archived = whole.filter(({ key }) => archivedKeys.has(key));
-  const times = { lastModified, modified, received, restored: restoreMarks(listing) };
+  const times = { lastModified, modified, received, restored: restoredTimes(listing) };
   const past = {
     ...(await readPast(listing, read.backups, source.json)),
     records: listing.records.map(({ key }) => key),
@@ -132,18 +132,19 @@ async function withLastingCounts(
   json: ReadJson,
 ): Promise<ListedBackup[]> {
   const counted = new Map<string, ListedBackup['contents']>();
-  const keyOf = ({ key }: ListedBackup): string => sidecarKey({ key, kind: 'lasting' });
+  const lastingKey = ({ key }: ListedBackup): string => sidecarKey({ key, kind: 'lasting' });
   await forEachConcurrently(
-    backups.filter((each) => sidecars.has(keyOf(each))),
-    async (each) => void counted.set(each.key, await json(keyOf(each), manifestSchema.shape.contents)),
+    backups.filter((backup) => sidecars.has(lastingKey(backup))),
+    async (backup) =>
+      void counted.set(backup.key, await json(lastingKey(backup), manifestSchema.shape.contents)),
   );
-  return backups.map((each) => {
-    const contents = counted.get(each.key);
-    return contents === undefined ? each : { ...each, contents };
+  return backups.map((backup) => {
+    const contents = counted.get(backup.key);
+    return contents === undefined ? backup : { ...backup, contents };
   });
 }
 
-function restoreMarks({ objects, snapshots }: Listing): Map<string, Date> {
+function restoredTimes({ objects, snapshots }: Listing): Map<string, Date> {
   return new Map(
     snapshots.flatMap(({ key }) => {
       const mark = objects.get(sidecarKey({ key, kind: 'restored' }));
@@ -280,12 +281,12 @@ async function readPast(listing: Listing, backups: readonly ListedBackup[], json
     [],
   ];
   await forEachConcurrently(listing.records, async ({ key }) => {
-    recorded.push(...(await restoreOf(key, read)));
-    acceptances.push(...(await acceptanceOf(key, read)));
+    recorded.push(...(await readRestore(key, read)));
+    acceptances.push(...(await readAcceptance(key, read)));
   });
   const listed = new Map(backups.map((backup) => [backup.key, backup]));
   await forEachConcurrently(new Set([...listing.sidecars].map(snapshotKeyOf)), async (key) => {
-    earlier.push({ ...(await marksOf(key, listing, read)), backup: listed.get(key) });
+    earlier.push({ ...(await readRestoreMarks(key, listing, read)), backup: listed.get(key) });
     const keep = await read(sidecarKey({ key, kind: 'keep' }), keepSchema);
     if (keep !== undefined)
       marks.push({ key, ...keep.content, ...(!listing.objects.has(key) && { isOrphan: true }) });
@@ -296,7 +297,7 @@ async function readPast(listing: Listing, backups: readonly ListedBackup[], json
   return { restores, acceptances: acceptances.sort(byKey), marks: marks.sort(byKey) };
 }
 
-async function restoreOf(key: string, read: Read): Promise<Restore[]> {
+async function readRestore(key: string, read: Read): Promise<Restore[]> {
   const time = key.endsWith('.started') ? restoreTime(key) : undefined;
   const started = time && (await read(key, startedSchema));
   const restore = time && started && restoreIn(time, started, await read(endedKey(key), endedSchema));
@@ -304,18 +305,18 @@ async function restoreOf(key: string, read: Read): Promise<Restore[]> {
 }
 
 /** Reads the acceptance in a record, if it is such a record. A record that cannot be read accepts nothing. */
-async function acceptanceOf(record: string, read: Read): Promise<Acceptance[]> {
+async function readAcceptance(record: string, read: Read): Promise<Acceptance[]> {
   const key = acceptedBackup(record);
   const content = key === undefined ? undefined : (await read(record, acceptedSchema))?.content;
   return key === undefined || content === undefined ? [] : [{ key, origin: content.origin }];
 }
 
-async function marksOf(key: string, { objects }: Listing, read: Read): Promise<Marks> {
+async function readRestoreMarks(key: string, { objects }: Listing, read: Read): Promise<Marks> {
   const replaced = await Promise.all(RECORDS.map((kind) => read(sidecarKey({ key, kind }), replacedSchema)));
   const restored = objects.get(sidecarKey({ key, kind: 'restored' }));
   return {
     key,
-    replaced: replaced.filter((each) => each !== undefined),
+    replaced: replaced.filter((mark) => mark !== undefined),
     restored: restored && objects.has(key) ? { key: restored.key, received: restored.modified } : undefined,
   };
 }

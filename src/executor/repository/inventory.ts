@@ -40,7 +40,7 @@ export function summarizeBackups(
   const others = catalogue.unusable.filter(({ reason, backup }) => reason === 'archived' || backup);
   const newest = newestBackup(backups, now);
   const oldest = backups.reduce<BackupManifest | undefined>(
-    (first, each) => (first === undefined || each.key < first.key ? each : first),
+    (first, backup) => (first === undefined || backup.key < first.key ? backup : first),
     undefined,
   );
   return {

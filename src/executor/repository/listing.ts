@@ -68,8 +68,8 @@ export async function listObjects(store: ObjectStore, prefix: string, signal: Ab
   return { ...grouped(own), indexes, pruneRecords, probes, lastModified };
 }
 
-function grouped(own: readonly ObjectInfo[]): Pick<Listing, 'objects' | ReturnType<typeof groupOf>> {
-  const { snapshots = [], manifests = [], sidecars = [], records = [] } = Object.groupBy(own, groupOf);
+function grouped(own: readonly ObjectInfo[]): Pick<Listing, 'objects' | ReturnType<typeof objectGroup>> {
+  const { snapshots = [], manifests = [], sidecars = [], records = [] } = Object.groupBy(own, objectGroup);
   const objects = new Map(own.map((object) => [object.key, object]));
   return { objects, snapshots, manifests, sidecars: new Set(sidecars.map(({ key }) => key)), records };
 }
@@ -107,7 +107,7 @@ function isOfHistory(key: string, folder: string): boolean {
   return !key.includes('/', folder.length) && parseObjectKey(snapshotKeyOf(key)) !== undefined;
 }
 
-function groupOf({ key }: ObjectInfo): 'snapshots' | 'manifests' | 'sidecars' | 'records' {
+function objectGroup({ key }: ObjectInfo): 'snapshots' | 'manifests' | 'sidecars' | 'records' {
   if (isRecordKey(key, folderOf(key))) return 'records';
   if (key.endsWith('.snap')) return 'snapshots';
   return key.endsWith('.json') ? 'manifests' : 'sidecars';

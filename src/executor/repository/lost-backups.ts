@@ -9,7 +9,7 @@ import type { Listing } from './listing.ts';
 import { warning, type Words } from '../../base/words.ts';
 
 /** How long an overwritten backup is reported. */
-const OVERWRITES_SHOWN = 7 * 24 * 3_600_000;
+const OVERWRITES_SHOWN_MS = 7 * 24 * 3_600_000;
 
 /** What has happened to the objects of one backup. Times are by the store's clock, in milliseconds since 1970. */
 export interface Fate {
@@ -29,7 +29,9 @@ export function fatesIn(histories: Histories, prefix: string): Fate[] {
   return [...histories.keys()]
     .filter((key) => !key.includes('/', prefix.length) && parseObjectKey(key) !== undefined)
     .flatMap((key) => {
-      const [snapshot, manifest] = [key, manifestKey(key)].map((each) => fateOf(histories.get(each) ?? []));
+      const [snapshot, manifest] = [key, manifestKey(key)].map((objectKey) =>
+        objectFate(histories.get(objectKey) ?? []),
+      );
       if (snapshot === undefined || manifest === undefined) return [];
       return {
         key,
@@ -43,15 +45,15 @@ export function fatesIn(histories: Histories, prefix: string): Fate[] {
 }
 
 /** Returns the fate of one object from its versions, or undefined if it has only delete markers. */
-function fateOf(history: readonly ObjectVersion[]): Omit<Fate, 'key'> | undefined {
-  const start = history.findIndex((each) => !isMarker(each));
+function objectFate(history: readonly ObjectVersion[]): Omit<Fate, 'key'> | undefined {
+  const start = history.findIndex((version) => !isMarker(version));
   const first = history[start];
   if (first === undefined) return undefined;
   const timeOf = ({ modified }: ObjectVersion): number => modified.getTime();
   const others = history.slice(start).filter(({ etag }) => etag !== first.etag);
   return {
     stored: timeOf(first),
-    overwrites: others.filter((each) => !isMarker(each)).map(timeOf),
+    overwrites: others.filter((version) => !isMarker(version)).map(timeOf),
     changes: others.map(timeOf),
     isLost: history.at(-1)?.etag !== first.etag,
   };
@@ -72,26 +74,26 @@ export interface Intact {
  */
 export function lastIntact(fates: readonly Fate[]): Intact | undefined {
   const changes = fates.flatMap((fate) => fate.changes);
-  const since = latest([...changes, ...fates.map(({ stored }) => stored)]) - OVERWRITES_SHOWN;
+  const since = latest([...changes, ...fates.map(({ stored }) => stored)]) - OVERWRITES_SHOWN_MS;
   const firstOverwrite = earliest(
     fates.flatMap(({ overwrites }) => overwrites).filter((time) => time > since),
   );
   const newest = fates.findLast(({ stored }) => stored < firstOverwrite);
   if (newest === undefined || (!newest.isLost && firstOverwrite === Infinity)) return undefined;
-  const time = earliest(changes.filter((each) => each > newest.stored));
+  const time = earliest(changes.filter((change) => change > newest.stored));
   // `--as-of` cannot reach a backup that was lost within the second in which it was stored, so an older one is tried.
   if (earliest(newest.changes) < time) return lastIntact(fates.filter((fate) => fate !== newest));
   return { time: new Date(time), key: newest.key };
 }
 
 /** The amount by which a store may date a snapshot after its manifest, although the manifest was written later. */
-const ROUNDING = 2_000;
+const ROUNDING_MS = 2_000;
 
 /**
  * How soon after the time in its key a manifest must be stored to count as the original, and not as part of a copy of
  * the bucket.
  */
-const ON_TIME = 3_600_000;
+const ON_TIME_MS = 3_600_000;
 
 /**
  * Finds the backups whose snapshot is newer than their manifest. In a bucket without versions, nothing else in a
@@ -100,8 +102,8 @@ const ON_TIME = 3_600_000;
 export function overwritesIn({ snapshots, objects }: Listing): Pick<Fate, 'overwrites'>[] {
   return snapshots.flatMap(({ key, modified }) => {
     const written = objects.get(manifestKey(key))?.modified.getTime() ?? Infinity;
-    if (modified.getTime() <= written + ROUNDING) return [];
-    const isOriginal = written - (parseObjectKey(key)?.time.getTime() ?? 0) < ON_TIME;
+    if (modified.getTime() <= written + ROUNDING_MS) return [];
+    const isOriginal = written - (parseObjectKey(key)?.time.getTime() ?? 0) < ON_TIME_MS;
     return isOriginal ? { overwrites: [modified.getTime()] } : [];
   });
 }
@@ -112,7 +114,7 @@ export function summarizeOverwrites(
   now: Date,
 ): Inventory['overwritten'] {
   const recent = fates
-    .map(({ overwrites }) => overwrites.filter((time) => time > now.getTime() - OVERWRITES_SHOWN))
+    .map(({ overwrites }) => overwrites.filter((time) => time > now.getTime() - OVERWRITES_SHOWN_MS))
     .filter((times) => times.length > 0);
   if (recent.length === 0) return undefined;
   const times = recent.flat();

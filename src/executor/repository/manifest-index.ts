@@ -199,16 +199,16 @@ const NEWLINE = 0x0a;
 
 /** Formats an index as it is stored: one JSON array on each line, compressed with gzip. */
 export function formatIndex(entries: readonly IndexEntry[]): Buffer {
-  return gzipSync(Buffer.concat(entries.map((entry) => Buffer.from(lineOf(entry)))), { level: 1 });
+  return gzipSync(Buffer.concat(entries.map((entry) => Buffer.from(formatEntry(entry)))), { level: 1 });
 }
 
 /** Returns as many of the first entries as fit into an index. */
 function entriesThatFit<T extends IndexEntry>(entries: readonly T[]): T[] {
   let bytes = 0;
-  return entries.filter((entry) => (bytes += Buffer.byteLength(lineOf(entry))) <= MAX_INDEX);
+  return entries.filter((entry) => (bytes += Buffer.byteLength(formatEntry(entry))) <= MAX_INDEX);
 }
 
-const lineOf = ({ key, bytes, modified, text }: IndexEntry): string =>
+const formatEntry = ({ key, bytes, modified, text }: IndexEntry): string =>
   `${JSON.stringify([key, bytes, modified, text])}\n`;
 
 /** Parses the entries of an index. Returns no entries if the index is damaged or has another format. */

@@ -11,7 +11,7 @@ import { ArchiveVerifier } from '../../archive/archive.ts';
 import * as z from 'zod';
 
 /** The timeout for writing a manifest. The write ignores a stop signal, since its snapshot is already stored. */
-const WRITE_TIMEOUT = 20_000;
+const WRITE_TIMEOUT_MS = 20_000;
 
 /**
  * Reads the manifest of a backup, or returns undefined if there is none. The `key` of the result is always the given
@@ -60,7 +60,7 @@ export function formatManifest(manifest: BackupManifest): string {
  * if the other manifest describes the same bytes.
  */
 export async function writeManifest(store: ObjectStore, manifest: BackupManifest): Promise<void> {
-  const signal = AbortSignal.timeout(WRITE_TIMEOUT);
+  const signal = AbortSignal.timeout(WRITE_TIMEOUT_MS);
   try {
     await store.putNew(manifestKey(manifest.key), Buffer.from(formatManifest(manifest)), signal);
   } catch (error) {

@@ -42,7 +42,7 @@ const NAMED_CLUSTERS = 4;
  * @param earlier the result of {@link latestOfEach}
  */
 export function ambiguousMessage({ key }: ListedBackup, earlier: readonly ListedBackup[]): Words {
-  const named = earlier.slice(0, NAMED_CLUSTERS).map((each) => nameToRestore(each.key));
+  const named = earlier.slice(0, NAMED_CLUSTERS).map((backup) => nameToRestore(backup.key));
   const more = earlier.length > named.length ? ` and ${earlier.length - named.length} more` : '';
   const [count, others] =
     earlier.length === 1

@@ -20,7 +20,7 @@ export function verdictOn(
   verdict: Verdict,
 ): ReportedVerdict | undefined {
   const { latest, doubts } = verdict;
-  if (latest === undefined) return verdictOnFuture(catalogue, query);
+  if (latest === undefined) return reportFutureBackup(catalogue, query);
   const unusable = findUnusable(catalogue, query);
   const misdated = findMisdated(catalogue.backups, latest, query.before);
   const further: ReportedDoubt[] = [
@@ -40,9 +40,9 @@ export function verdictOn(
  * Returns the verdict for a folder whose only eligible backups are dated in the future. A report without a verdict
  * would look like that of an earlier executor, and its reader would take such a backup for `latest`.
  */
-function verdictOnFuture(catalogue: Catalogue, query: LatestQuery): ReportedVerdict | undefined {
+function reportFutureBackup(catalogue: Catalogue, query: LatestQuery): ReportedVerdict | undefined {
   const { key } = newerUnusable(catalogue, undefined, query).find(({ reason }) => reason === 'future') ?? {};
-  const backup = catalogue.backups.find((each) => each.key === key);
+  const backup = catalogue.backups.find((listed) => listed.key === key);
   if (backup === undefined) return undefined;
   const option = { key: backup.key, backup, about: ['the newest backup, but a wrong clock has dated it'] };
   const candidates = [candidateOf(option, backup, ['all that was written after it was really made'])];

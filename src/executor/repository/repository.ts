@@ -328,8 +328,8 @@ export class Repository implements AsyncDisposable {
 
   /** Removes all sidecars of a backup that the last listing shows, unless the credentials may not delete. */
   async removeSidecarsOf(key: string, signal: AbortSignal): Promise<void> {
-    const own = [...this.#listed.listing.sidecars].filter((each) => snapshotKeyOf(each) === key);
-    for (const each of own) await this.remove(each, signal);
+    const own = [...this.#listed.listing.sidecars].filter((sidecar) => snapshotKeyOf(sidecar) === key);
+    for (const sidecar of own) await this.remove(sidecar, signal);
   }
 
   /** Aborts our own uploads that began before a time and were never completed. */

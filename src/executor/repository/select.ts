@@ -141,10 +141,10 @@ export async function* backupsToTry(
  */
 export function notesOnOffered(history: History, offered: ListedBackup): string[] {
   const next = history.backups.find(
-    (each) => each.key > offered.key && isOrdinary(each) && each.cluster.id === offered.cluster.id,
+    (backup) => backup.key > offered.key && isOrdinary(backup) && backup.cluster.id === offered.cluster.id,
   );
   const restores = openRestores(history, offered).filter(
-    (each) => next === undefined || !isAfter(each, next),
+    (restore) => next === undefined || !isAfter(restore, next),
   );
   return doubtsOfRestores(history, offered, restores).map(({ message }) => message);
 }
@@ -204,7 +204,7 @@ async function listForLatest(
 /** Adds the Raft address of the named servers' leader, if some backup shares no member with the latest one. */
 async function withRaftAddress({ backups }: History, selector: BackupSelector): Promise<BackupSelector> {
   const latest = latestBackup(backups, selector.now, selector);
-  const isNeeded = latest !== undefined && backups.some((each) => sharesNoMember(each, latest));
+  const isNeeded = latest !== undefined && backups.some((backup) => sharesNoMember(backup, latest));
   return isNeeded ? { ...selector, raftAddress: await selector.askRaftAddress?.() } : selector;
 }
 
@@ -212,7 +212,9 @@ async function withRaftAddress({ backups }: History, selector: BackupSelector): 
 function stepBack(history: BackupHistory, query: LatestQuery): Candidate | undefined {
   const manifest = latestBackup(history.backups, query.now, query);
   if (manifest === undefined) return undefined;
-  const skipped = newerUnusable(history, manifest, query).filter((each) => !mayBeRunning(each, query.now));
+  const skipped = newerUnusable(history, manifest, query).filter(
+    (unusable) => !mayBeRunning(unusable, query.now),
+  );
   return { manifest, skipped };
 }
 
@@ -223,21 +225,22 @@ function selectLatest(
   selector: BackupSelector,
 ): Candidate & Required<Pick<SelectedBackup, 'doubts' | 'verdict'>> {
   const found = stepBack(history, selector);
-  const judged = judge(history, selector);
-  const verdict = verdictOn(history, selector, judged);
-  if (found === undefined) throw new LatestRefused(noBackup(repository, history, selector), verdict);
-  const { doubts } = judged;
-  const ambiguous = undecided(history, judged, selector) ?? replacedCluster(judged, selector);
+  const evaluated = judge(history, selector);
+  const verdict = verdictOn(history, selector, evaluated);
+  if (found === undefined) throw new LatestRefused(noBackupFailure(repository, history, selector), verdict);
+  const { doubts } = evaluated;
+  const ambiguous =
+    predecessorFailure(history, evaluated, selector) ?? replacedClusterFailure(evaluated, selector);
   if (ambiguous !== undefined) throw new LatestRefused(ambiguous, verdict, true);
   if (doubts.length > 0 && selector.refusal) throw new LatestRefused(selector.refusal(doubts), verdict);
-  for (const message of messagesBesidesPredecessors(judged)) selector.warn?.(message);
+  for (const message of messagesBesidesPredecessors(evaluated)) selector.warn?.(message);
   const misdated = findMisdated(history.backups, found.manifest, selector.before);
   if (misdated !== undefined) {
     const hint = 'A clock was probably wrong. Name the backup that you want, or make a new backup.';
     const failure = new Failure('config', misdatedMessage(found.manifest, misdated), { hint });
     throw new LatestRefused(failure, verdict, true);
   }
-  warnOfOthers(history, found, judged, selector);
+  warnOfOthers(history, found, evaluated, selector);
   return { ...found, doubts, verdict };
 }
 
@@ -254,17 +257,17 @@ function warnOfOthers(
   const { now, warn = () => undefined } = selector;
   const note = unusablePredecessorNote(history, found.manifest, selector.accepted, breaks);
   if (note !== undefined) warn(note);
-  for (const each of newerUnusable(history, found.manifest, selector)) {
-    if (mayBeRunning(each, now))
-      warn(`${each.key} is newer and has no manifest yet; its run may still be in progress`);
+  for (const unusable of newerUnusable(history, found.manifest, selector)) {
+    if (mayBeRunning(unusable, now))
+      warn(`${unusable.key} is newer and has no manifest yet; its run may still be in progress`);
   }
   for (const { key, failure } of futureBackups(history.backups, now)) {
-    if (!found.skipped.some((each) => each.key === key)) warn(failure.words);
+    if (!found.skipped.some((unusable) => unusable.key === key)) warn(failure.words);
   }
 }
 
 /** Returns the error for a folder in which no backup can be `latest`. */
-function noBackup(repository: Repository, history: BackupHistory, selector: BackupSelector): Failure {
+function noBackupFailure(repository: Repository, history: BackupHistory, selector: BackupSelector): Failure {
   const { before } = selector;
   const unusable = newerUnusable(history, undefined, selector);
   const [newest] = unusable;
@@ -289,7 +292,7 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
  * cluster that was created again backs up its empty data before the old data is restored, and no command may take such
  * a backup silently.
  */
-function undecided(
+function predecessorFailure(
   history: Catalogue,
   { latest, predecessors, doubts, breaks }: Verdict,
   selector: BackupSelector,
@@ -312,7 +315,7 @@ function undecided(
  * Returns the error for a command that only reads, if a restore has since replaced the data of `latest` with that of
  * another cluster. `latest` is then most likely the backup of an empty successor.
  */
-function replacedCluster(
+function replacedClusterFailure(
   { latest, doubts }: Verdict,
   { ignorePredecessor, refusal }: BackupSelector,
 ): Failure | undefined {

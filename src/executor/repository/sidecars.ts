@@ -78,7 +78,7 @@ export function saysDamaged(finding: Sidecar | undefined): finding is Sidecar {
 export function markOf(key: string, objects: ReadonlyMap<string, ObjectInfo>): DamageMark | undefined {
   let last: Sidecar | undefined;
   for (let number = 0; ; number += 1) {
-    const found = findingsAt(key, number).findLast((each) => objects.has(sidecarKey(each)));
+    const found = findingsAt(key, number).findLast((finding) => objects.has(sidecarKey(finding)));
     if (found === undefined) break;
     last = found;
   }

@@ -118,10 +118,13 @@ const READ_SIZE = 256 * 1024;
 
 /** Returns a reader for the snapshots on this machine. Their keys are their paths. */
 export function fileReader(): SnapshotReader {
-  return unwrapping({ url: 'this machine', read: (path, signal) => Promise.resolve(chunksOf(path, signal)) });
+  return unwrapping({
+    url: 'this machine',
+    read: (path, signal) => Promise.resolve(readChunks(path, signal)),
+  });
 }
 
-async function* chunksOf(path: string, signal: AbortSignal): AsyncGenerator<Buffer> {
+async function* readChunks(path: string, signal: AbortSignal): AsyncGenerator<Buffer> {
   try {
     yield* createReadStream(path, { highWaterMark: READ_SIZE, signal });
   } catch (error) {

@@ -51,7 +51,7 @@ export async function requireWholeListing(
     (before !== undefined && Number(parseObjectKey(key)?.time) >= before.getTime())
   )
     return;
-  const isListed = modified.has(key) && orphans.every((each) => each.key !== key);
+  const isListed = modified.has(key) && orphans.every((orphan) => orphan.key !== key);
   if (isListed || !(await repository.exists(manifestKey(key), signal))) return;
   throw new Failure('store-failed', `${key} is newer than ${selected}, but the store does not list it`, {
     hint: 'Give the full name of one of the two. backup-executor check names the cause.',

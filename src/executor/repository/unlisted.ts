@@ -31,7 +31,7 @@ export interface StoreFolder {
 }
 
 /** The pauses between listings. After the first, each pause is as long as the whole wait so far, up to the longest. */
-const PAUSE = { first: 500, longest: 8_000 };
+const PAUSE_MS = { first: 500, longest: 8_000 };
 
 /**
  * Lists a folder until the listing shows a backup, or a test object of `check`, that was just stored.
@@ -49,7 +49,7 @@ export async function listUntilShown(
     const listing = await listObjects(store, prefix, signal);
     if (shows(listing, key) || (await isReplaced(store, listing, key, signal))) return listing;
     if (waited >= listingWait) throw await explain(folder, key, signal);
-    await sleep(Math.min(Math.max(waited, PAUSE.first), PAUSE.longest, listingWait - waited), signal);
+    await sleep(Math.min(Math.max(waited, PAUSE_MS.first), PAUSE_MS.longest, listingWait - waited), signal);
   }
 }
 
@@ -67,9 +67,10 @@ async function isReplaced(
   key: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const isPast = (each: string): boolean => !isFuture(parseObjectKey(each)?.time ?? new Date(0), new Date());
+  const isPast = (snapshotKey: string): boolean =>
+    !isFuture(parseObjectKey(snapshotKey)?.time ?? new Date(0), new Date());
   const hasLater = listing.snapshots.some(
-    (each) => each.key > key && isPast(each.key) && shows(listing, each.key),
+    (snapshot) => snapshot.key > key && isPast(snapshot.key) && shows(listing, snapshot.key),
   );
   return hasLater && (await exists(store, key, signal)) === false;
 }

@@ -12,7 +12,7 @@ import { words } from '../../base/words.ts';
 export type BackupHistory = Pick<Catalogue, 'backups' | 'unusable' | 'hider'>;
 
 /** How long after an upload its run may still be verifying the snapshot and writing the manifest. */
-const MANIFEST_DUE = 15 * 60_000;
+const MANIFEST_DUE_MS = 15 * 60_000;
 /** The time after which any run has ended. A snapshot that started longer ago and was stored just now is a copy. */
 export const LONGEST_RUN = 6 * 60 * 60_000;
 
@@ -22,13 +22,13 @@ export const LONGEST_RUN = 6 * 60 * 60_000;
  */
 export function findUnusable(history: BackupHistory, query: LatestQuery): string | undefined {
   const latest = latestBackup(history.backups, query.now, query);
-  return newerUnusable(history, latest, query).find((each) => !mayBeRunning(each, query.now))?.key;
+  return newerUnusable(history, latest, query).find((unusable) => !mayBeRunning(unusable, query.now))?.key;
 }
 
 /** Whether a snapshot may lack its manifest only because its run has not ended yet. */
 export function mayBeRunning({ key, reason, stored }: Unusable, now: Date): boolean {
   const age = (time = stored): number => now.getTime() - time.getTime();
-  return reason === 'no-manifest' && age() < MANIFEST_DUE && age(parseObjectKey(key)?.time) < LONGEST_RUN;
+  return reason === 'no-manifest' && age() < MANIFEST_DUE_MS && age(parseObjectKey(key)?.time) < LONGEST_RUN;
 }
 
 /** Returns the backups that are dated in the future, as unusable ones. They are never `latest`. */
@@ -84,7 +84,7 @@ function foreignTest(
   const idsOf = (isOwn: boolean): Set<string> =>
     new Set(
       backups
-        .filter((each) => (each.origin === origin) === isOwn)
+        .filter((backup) => (backup.origin === origin) === isOwn)
         .map(({ cluster }) => cluster.id.slice(0, 8)),
     );
   const [own, others] = [idsOf(true), idsOf(false)];

@@ -8,7 +8,7 @@ import { type MarkedBackup, planWithMarks } from './past.ts';
 
 /** The length of an hour. */
 export const HOUR = DAY / 24;
-const YEAR = 365 * DAY;
+const YEAR_MS = 365 * DAY;
 const LOCATION = { pathPrefix: '', namespace: 'default', cluster: 'bao', clusterId: aManifest().cluster.id };
 
 /** A generated backup, with its real time in milliseconds since 1970 and the time by the store's clock. */
@@ -53,8 +53,8 @@ export class Years {
    */
   run(years: number): void {
     const random = this.#random;
-    const end = this.#time + years * YEAR;
-    const perYear = (count: number): boolean => random.chance((count * this.#step) / YEAR);
+    const end = this.#time + years * YEAR_MS;
+    const perYear = (count: number): boolean => random.chance((count * this.#step) / YEAR_MS);
     const events = [
       [3, () => this.#pause()],
       [2, () => this.#jump()],
@@ -96,7 +96,7 @@ export class Years {
 
   #jump(): void {
     this.events.faults += 1;
-    this.#skew = this.#random.pick([-YEAR, -3 * DAY, 3 * DAY, YEAR]) + this.#random.int(1, 999);
+    this.#skew = this.#random.pick([-YEAR_MS, -3 * DAY, 3 * DAY, YEAR_MS]) + this.#random.int(1, 999);
     for (let runs = this.#random.int(1, 30); runs > 0; runs -= 1)
       this.#backUp('scheduled', this.#skew < 0 ? 'possible' : 'none');
     const wasBehind = this.#skew < 0;
@@ -130,7 +130,7 @@ export class Years {
 
   #backUp(kind: BackupKind, hold: Hold = 'none'): Simulated {
     const time = (this.#time += this.#step);
-    if (hold !== 'due') this.#entries += (200 * this.#step) / YEAR;
+    if (hold !== 'due') this.#entries += (200 * this.#step) / YEAR_MS;
     const clockOf = (clock: string): Date => new Date(time + (clock === this.#faulty ? this.#skew : 0));
     const started = clockOf('executor');
     const manifest = aManifest({
