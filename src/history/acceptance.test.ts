@@ -17,11 +17,14 @@ test.each<[string, string | undefined, boolean, boolean]>([
   ['a key with an unknown cluster ID', key(17, '0'), false, false],
   ['a word', 'yes', false, false],
   ['nothing', undefined, false, false],
-])('accepting %s', (_what, accepted, acceptsLoss, acceptsPredecessor) => {
-  const current = { accepted, newest, clusterIds: ['bbbbbbbb-0000'] };
-  expect(isAccepted(predecessor, current)).toBe(acceptsLoss);
-  expect(acceptsBackup(accepted, newest)).toBe(acceptsPredecessor);
-});
+])(
+  'accepting %s covers a loss or a predecessor only if the key is valid for it',
+  (_what, accepted, acceptsLoss, acceptsPredecessor) => {
+    const current = { accepted, newest, clusterIds: ['bbbbbbbb-0000'] };
+    expect(isAccepted(predecessor, current)).toBe(acceptsLoss);
+    expect(acceptsBackup(accepted, newest)).toBe(acceptsPredecessor);
+  },
+);
 
 test('nothing is accepted before the new cluster has a backup', () => {
   expect(acceptsBackup(predecessor, '')).toBe(false);

@@ -21,7 +21,7 @@ test.each([undefined, 'production'])(
   },
 );
 
-test('a backup before the restore into the clone excuses nothing', () => {
+test('the pre-restore backup of a clone does not prevent the break', () => {
   const days = [of(0, 'a'), { ...of(1, 'x'), kind: 'pre-restore' as const }, of(2, 'x')];
   expect(run(days).held).toMatchObject({ lastGood: keyOf(0) });
 });

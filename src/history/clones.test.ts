@@ -58,7 +58,7 @@ describe('a clone that has grown', () => {
     expect(doubtsOf(withClone, { addresses: [urlOf('prod')], accepted: keyOf(3) })).toEqual([]);
   });
 
-  test('is told from them by their leader, if all back up through one address', () => {
+  test('is recognised by the Raft address of the leader, if all servers back up through one address', () => {
     const source = { role: 'leader', address: urlOf('127.0.0.1') } as const;
     const backups = withClone.map((each) => ({ ...each, source }));
     const addresses = [source.address];
@@ -67,13 +67,13 @@ describe('a clone that has grown', () => {
   });
 
   test.each(['prod', 'clone-1'])(
-    'deletes none of their backups in a run with the address of %s',
+    'deletes no backup of the original servers in a run with the address of %s',
     (server) => {
       expect(keptOf(withClone, { addresses: [urlOf(server)] })).toEqual([0, 1, 2, 5].map(keyOf));
     },
   );
 
-  test('deletes them once it is accepted', () => {
+  test('deletes the backups of the original servers once it is accepted', () => {
     expect(keptOf(withClone, { accepted: keyOf(5) })).toEqual([keyOf(5)]);
   });
 });
@@ -85,7 +85,7 @@ test('servers that were replaced one by one are no strangers', () => {
   expect(keptOf(backups, { addresses })).toEqual([keyOf(3)]);
 });
 
-test('where all servers are replaced every day, those of the last three days are kept', () => {
+test('where all servers are replaced every day, the backups of the last three earlier sets are kept', () => {
   const backups = ['a', 'b', 'c', 'd', 'e', 'f', 'f'].map((server, day) => backup(day, server));
   expect(keptOf(backups)).toEqual([2, 3, 4, 6].map(keyOf));
 });
@@ -117,7 +117,7 @@ describe('a take-over whose run has not seen the servers return', () => {
       ({ kind }) => kind,
     );
 
-  test('is confirmed by their next backup, however late', () => {
+  test('is confirmed by the next backup of those servers, however late', () => {
     expect(breaksAfter(backup(300, 'new', {}, 1))).toEqual([]);
   });
 
@@ -135,7 +135,12 @@ describe('a take-over whose run has not seen the servers return', () => {
       { target: { ...target, clusterId: aManifest().cluster.id } },
       'OtherServers',
     ],
-    ['anything, if it was not stated', backup(3, 'new', {}, 1), { takesOver: false }, 'OtherServers'],
+    [
+      'any backup, if the take-over was not stated',
+      backup(3, 'new', {}, 1),
+      { takesOver: false },
+      'OtherServers',
+    ],
   ])('is not confirmed by %s', (_what, next, changes, kind) => {
     expect(breaksAfter(next, changes)).toContain(kind);
   });

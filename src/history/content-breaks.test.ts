@@ -106,7 +106,7 @@ test.each<[string, Day[], number[]]>([
     [{ contents: { entries: 60, mounts: 2 } }, 'b:4', ...times(3, 'b:4 c:1')],
     [0, 1, 3, 4],
   ],
-])('the last good backup stays and the others rotate: %s', (_what, days, kept) => {
+])('the last good backup stays and the others rotate when %s', (_what, days, kept) => {
   const key = keyOf(days.length - 1);
   expect(run(days)).toMatchObject({
     kept,
@@ -139,7 +139,7 @@ test.each<[string, Day[]]>([
     [kv(100), { kind: 'pre-restore', contents: { entries: 241, mounts: 1 } }, ''],
   ],
   ['a disabled KV engine that is back', [kv(100), '', kv(100)]],
-])('%s holds nothing', (_what, days) => {
+])('%s causes no hold', (_what, days) => {
   expect(run(days).held).toBeUndefined();
 });
 

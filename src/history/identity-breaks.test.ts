@@ -66,12 +66,12 @@ test('a message names the first such backup and the last good one, so that it st
 });
 
 test.each<[string, Break['kind'], string[]]>([
+  ['a log that went back, and has since grown past its old end,', 'LogWentBack', ['A 700', 'A 310', 'A 710']],
   [
-    'a log that has grown past its old end has not brought the data back',
-    'LogWentBack',
-    ['A 700', 'A 310', 'A 710'],
+    'a loss of over half of the entries, followed by some new ones,',
+    'EntriesLost',
+    ['A 700', 'A 710 40', 'A 720 60'],
   ],
-  ['nor has one with half of the entries', 'EntriesLost', ['A 700', 'A 710 40', 'A 720 60']],
   ['another cluster that 0.1.0 has backed up', 'OtherCluster', ['A 700 old', 'B 40 old', 'B 50', 'B 60']],
   [
     'a restore of another cluster that has no record',
@@ -79,13 +79,13 @@ test.each<[string, Break['kind'], string[]]>([
     ['B 40', 'B 41 pre-restore', 'A 300', 'A 310'],
   ],
   [
-    'the latest backup, restored after an older one without a record',
+    'an unrecorded restore of the latest backup after that of an older one',
     'LogWentBack',
     ['A 700', 'A 310', 'A 320 pre-restore', 'A 701'],
   ],
-  ['new entries do not end a reported loss', 'EntriesLost', ['A 700', 'A 710 40', 'A 720 95']],
+  ['a loss that new entries have nearly made up for', 'EntriesLost', ['A 700', 'A 710 40', 'A 720 95']],
   ['a cluster that comes back from an older backup', 'OtherCluster', ['A 500', 'A 700', 'B 40', 'A 510']],
-])('%s: %s', (_what, kind, days) => {
+])('%s is an open break of the kind %s', (_what, kind, days) => {
   expect(findClusterLoss(days.map((text, day) => backup(day, text)))?.kind).toBe(kind);
 });
 
@@ -97,7 +97,7 @@ test.each([
   ['entries that a restore has brought back', ['A 700', 'A 710 40 pre-restore', 'A 720 95']],
   ['a log that went back for 0.1.0', ['A 700 old', 'A 40 old']],
   ['an earlier release before this one', ['A 700 old', 'A 710 3']],
-])('nothing is found in %s', (_what, days) => {
+])('no break is found in %s', (_what, days) => {
   expect(found(days)).toBeUndefined();
 });
 

@@ -34,7 +34,7 @@ test('a loss from before the setting is kept for the whole time too', () => {
   expect(run([...before, ...times(7, keeping(ONE))]).kept).toEqual([26, 27]);
 });
 
-test('without the setting again, a loss that is still kept is an alarm', () => {
+test('once the setting is removed, a loss that is still kept raises an alarm', () => {
   expect(run([...lostFor(2), ONE]).held).toMatchObject({ reason: 'EntriesLost', lastGood: keyOf(1) });
 });
 
@@ -82,9 +82,9 @@ test('latest is not refused, also on a machine that does not have the setting', 
 });
 
 test.each([
-  ['that of the backups', undefined, [1, 2, 5]],
-  ['its own', DAY, [2, 5]],
-])('a copy keeps the last good backup for a time: %s', (_what, keepLostFor, days) => {
+  ['stored in the backups', undefined, [1, 2, 5]],
+  ['set for the copy', DAY, [2, 5]],
+])('a copy keeps the last good backup for the period that is %s', (_what, keepLostFor, days) => {
   const lists = { source: backups, copy: [], past: EMPTY_PAST, latest: backups.at(-1) };
   const wanted = wantedInCopy(lists, { maxCount: 1, keepLostFor, abandonedAfter: DAY }, new Date(5 * DAY));
   expect(wanted.map(({ key }) => key)).toEqual(days.map(keyOf));

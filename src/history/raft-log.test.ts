@@ -18,6 +18,9 @@ test.each([
   ['all members replaced', at(112, 4, 111, 'a b c'), at(137, 7, 136, 'd e f'), false],
   ['peers.json with one survivor', at(137, 7, 136, 'd e f'), at(143, 9, 1, 'd'), false],
   ['a manifest of an earlier release', { raft: { index: 33, term: 9 } }, at(45, 4, 1, 'x'), false],
-])('%s, in either order', (_what, one, other, expected) => {
-  expect([isOtherLog(one, other), isOtherLog(other, one)]).toEqual([expected, expected]);
-});
+])(
+  'whether two snapshots are of different logs is decided alike in either order for %s',
+  (_what, one, other, expected) => {
+    expect([isOtherLog(one, other), isOtherLog(other, one)]).toEqual([expected, expected]);
+  },
+);

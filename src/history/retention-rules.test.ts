@@ -60,7 +60,7 @@ const MONTHS = made(
 );
 const keyAt = (at: number): string => MONTHS[at]?.key ?? '';
 
-describe('keep', () => {
+describe('the calendar in keep', () => {
   test.each<[string, Limits, number[]]>([
     ['counts only periods that have a backup', { keep: { monthly: 3 } }, [0, 2, 4, 6]],
     ['drops the oldest period', { keep: { monthly: 2 } }, [2, 4, 6]],
@@ -115,23 +115,23 @@ describe('keep', () => {
 describe('a clock that jumps by a year', () => {
   const limits = { keep: { yearly: 2, monthly: 2 } };
 
-  test('ahead pushes out no period', () => {
+  test('pushes out no period if it jumps ahead', () => {
     const backups = made('2025-03-01', '2026-05-01', '2026-06-01', '2027-06-02');
     expect(kept(backups, limits, storedAt(backups, '', '', '', '2026-06-02'))).toEqual([0, 1, 2, 3]);
   });
 
-  test('back takes over no period, and its backup counts for the real one', () => {
+  test('takes over no period if it jumps back, and its backup counts for the real period', () => {
     const backups = made('2025-07-01', '2026-05-01', '2025-06-01', '2026-06-02', '2026-06-03');
     expect(kept(backups, limits, storedAt(backups, '', '', '2026-06-01'))).toEqual([0, 1, 2, 3, 4]);
   });
 
-  test('ahead ages no backup for minAge', () => {
+  test('ages no backup for minAge if it jumps ahead', () => {
     const backups = made('2026-06-01', '2026-06-02', '2027-06-03');
     const times = storedAt(backups, '', '', '2026-06-03');
     expect(kept(backups, { maxCount: 1, minAge: 1.5 * DAY }, times)).toEqual([1, 2]);
   });
 
-  test('in the store, as after a move of the bucket, loses no period', () => {
+  test("loses no period if it is the store's, as after a move of the bucket", () => {
     const times = storedAt(MONTHS, ...MONTHS.map(() => '2027-06-11'));
     expect(kept(MONTHS, { keep: { monthly: 3 } }, times)).toEqual([0, 2, 4, 6]);
   });
@@ -171,7 +171,7 @@ test('a restored backup stays until the next backup', () => {
   expect(kept([...backups, next as MarkedBackup], { maxCount: 1 }, { restores })).not.toContain(0);
 });
 
-describe('pinned', () => {
+describe('a pin', () => {
   test.each([
     ['key', keyAt(1)],
     ['key in another target', keyAt(1).replace('all/', 'other/prefix/')],
@@ -184,14 +184,14 @@ describe('pinned', () => {
   test.each([
     ['a typo', keyAt(1).replace('0120', '0121')],
     ['another cluster', keyAt(1).replace('/bao/', '/other/')],
-  ])('RET-5: with %s, nothing is deleted', (_what, pin) => {
+  ])('RET-5: prevents all deletions if it names no backup because of %s', (_what, pin) => {
     expect(plan(MONTHS, { maxCount: 1, pinned: [keyAt(0), pin] })).toMatchObject({
       missingPins: [pin],
       delete: [],
     });
   });
 
-  test('a pin of a snapshot without a usable manifest is no typo', () => {
+  test('is no typo if it names a snapshot without a usable manifest', () => {
     const others = MONTHS.slice(1);
     expect(kept(others, { maxCount: 1, pinned: [keyAt(0)] }, storedAt(MONTHS))).toEqual([5]);
   });

@@ -36,7 +36,7 @@ function deleted(manifests: BackupManifest[], policy: Partial<RetentionPolicy>):
   return plan.delete.map(({ key }) => key);
 }
 
-describe('of five daily backups', () => {
+describe('with five daily backups', () => {
   const five = [backup(50, 0), backup(40, 1), backup(30, 2), backup(20, 3), backup(10, 4)];
 
   test.each<[Partial<RetentionPolicy>, string[]]>([
@@ -48,7 +48,7 @@ describe('of five daily backups', () => {
     [{ maxCount: 4, maxAge: 2.5 * DAY }, ['10@4', '20@3']],
     [{ maxCount: 2, maxAge: 3.5 * DAY }, ['10@4', '20@3', '30@2']],
     [{ maxAge: 1 }, ['10@4', '20@3', '30@2', '40@1']],
-  ])('%j deletes %j', (policy, keys) => {
+  ])('the policy %j deletes %j', (policy, keys) => {
     expect(deleted(five, policy)).toEqual(keys);
   });
 });
@@ -94,7 +94,7 @@ describe('when the clock or the log runs backwards', () => {
     expect(deleted([backup(10, 1), backup(10, 2), backup(10, 3)], { maxCount: 1 })).toEqual(['10@2', '10@3']);
   });
 
-  test('of two identical ones, one stays', () => {
+  test('of two identical backups, one stays', () => {
     const twins = ['a', 'b'].map((key) => backup(10, 1, { key }));
     expect(deleted(twins, { maxCount: 1 })).toEqual(['a']);
   });

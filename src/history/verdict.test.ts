@@ -36,7 +36,7 @@ test.each([
   },
 );
 
-test('nor is a slow loss that had not halved the engine by then', () => {
+test('a slow loss is no doubt about a backup from before the engine had halved', () => {
   const backups = ['a:100', 'a:60', 'a:40'].map((engines, day) =>
     backupOf(day, { contents: contentsOf(`b:900 ${engines}`) }),
   );
@@ -59,8 +59,11 @@ test.each([
   ['a second engine', 'identity:3 kv:1', true],
   ['secrets', 'kv:4:1:1', true],
   ['no list of its engines', undefined, true],
-])('whether accepting is offered for a backup with %s', (_what, engines, expected) => {
-  const latest = backupOf(0, { contents: { entries: 4, mounts: 1, engines } });
-  expect(mayBeAccepted({ latest, doubts: [] })).toBe(expected);
-  expect(mayBeAccepted({ latest, doubts: [{ reason: 'Restored', message: '' }] })).toBe(false);
-});
+])(
+  'accepting is offered only if latest is neither empty nor replaced: a backup with %s',
+  (_what, engines, expected) => {
+    const latest = backupOf(0, { contents: { entries: 4, mounts: 1, engines } });
+    expect(mayBeAccepted({ latest, doubts: [] })).toBe(expected);
+    expect(mayBeAccepted({ latest, doubts: [{ reason: 'Restored', message: '' }] })).toBe(false);
+  },
+);
