@@ -3,6 +3,7 @@
  * each with what choosing it would lose.
  */
 import type { Candidate } from '../api/candidates.ts';
+import type { DoubtReason } from '../api/report.ts';
 import { firstNames } from '../base/first-names.ts';
 import { formatTime } from '../base/units.ts';
 import { nameOf } from '../archive/backup-names.ts';
@@ -38,7 +39,7 @@ type Reason = Pick<Option, 'key'> &
 type VerdictWithLatest = Verdict & { readonly latest: ListedBackup };
 
 /** The phrase that says why the alternative of a doubt may be right, for doubts that no break or restore has caused. */
-const ABOUT: Readonly<Record<string, string>> = {
+const ABOUT: Readonly<Partial<Record<DoubtReason, string>>> = {
   OtherOrigin: 'the newest backup with another origin',
   Misdated: 'stored later than the newest backup and further in the Raft log, but dated earlier',
   Unusable: 'dated in the future, but it may have been made last',
@@ -54,7 +55,7 @@ const NAMED_LOSSES = 10;
 export function findCandidates(
   history: History,
   verdict: VerdictWithLatest,
-  further: readonly (Pick<Doubt, 'alternative'> & { readonly reason: string })[] = [],
+  further: readonly (Pick<Doubt, 'alternative'> & { readonly reason: DoubtReason })[] = [],
 ): Candidate[] {
   const { latest } = verdict;
   const reasons: Reason[] = [
@@ -154,8 +155,16 @@ function findRivals(
   });
 }
 
+/** The reasons of doubts about which servers are the cluster. */
+const OF_SERVERS: readonly Doubt['reason'][] = [
+  'OtherCluster',
+  'OtherServers',
+  'LogWentBack',
+  'SharedFolder',
+];
+
 function isOfServers({ reason }: Doubt): boolean {
-  return ['OtherCluster', 'OtherServers', 'LogWentBack', 'SharedFolder'].includes(reason);
+  return OF_SERVERS.includes(reason);
 }
 
 /** Splits backups into chains in which each backup continues the next older one. Each chain is sorted newest first. */

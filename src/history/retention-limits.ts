@@ -117,13 +117,16 @@ function limitGroup({ kind, mayBeOnlyCopy, manifest }: Candidate): string {
   return kind === 'manual' ? 'scheduled' : kind;
 }
 
-/** The assessment of a backup that no other one displaces. Backups of other groups may still be newer. */
+/** Returns the assessment of a backup that no other one displaces. Backups of other groups may still be newer. */
 function keptAsNewest({ key, started }: Candidate, lastStart: number): Assessment {
   const details = { Newest: ', apart from those that cannot replace it' };
   return { key, reasons: ['Newest'], ...(started.getTime() < lastStart && { details }) };
 }
 
-/** @param lastStart when the newest backup of all groups started, in milliseconds */
+/**
+ * Applies the limits to one group of backups, which displace only each other.
+ * @param lastStart when the newest backup of all groups started, in milliseconds since 1970
+ */
 function assessGroup(
   group: readonly Candidate[],
   lastStart: number,
