@@ -6,7 +6,7 @@ import { folderOf } from '../base/paths.ts';
 import { parseObjectKey } from '../archive/keys.ts';
 
 /** The backup that a person has accepted, with the facts of the history that its key is checked against. */
-export interface AcceptedIn {
+export interface AcceptanceContext {
   /** The key in `--accepted-backup` or in the annotation `openbao.org/accepted-backup`. */
   readonly accepted?: string | undefined;
   /** The key of the cluster's newest backup. */
@@ -25,7 +25,7 @@ export function backupName(key: string): string {
  * another namespace, cluster name or cluster ID, or if it is later than the newest backup. Otherwise a typo could
  * disable the search for breaks for good.
  */
-export function acceptedName({ accepted = '', newest, clusterIds }: AcceptedIn): string | undefined {
+export function acceptedName({ accepted = '', newest, clusterIds }: AcceptanceContext): string | undefined {
   const { clusterId } = parseObjectKey(accepted) ?? {};
   if (clusterId !== undefined && !clusterIds.some((id) => id.startsWith(clusterId))) return undefined;
   const [name, last] = [backupName(accepted), backupName(newest)];
@@ -33,7 +33,7 @@ export function acceptedName({ accepted = '', newest, clusterIds }: AcceptedIn):
 }
 
 /** Whether a person has accepted the loss of a backup's data, by accepting a later backup. */
-export function isAccepted(key: string, acceptance: AcceptedIn): boolean {
+export function isAccepted(key: string, acceptance: AcceptanceContext): boolean {
   return backupName(key) < (acceptedName(acceptance) ?? '');
 }
 

@@ -11,7 +11,7 @@ const normalizeAddress = (address: string): string =>
   trimSlashes(withPlainScheme(withoutPassword(address.split(' ')[0] ?? '')));
 
 /** Returns the URL of the server that sent a backup, or undefined if the manifest does not name it. */
-export function serverOf({ source }: BackupManifest): string | undefined {
+export function sourceUrl({ source }: BackupManifest): string | undefined {
   return source && normalizeAddress(source.address);
 }
 

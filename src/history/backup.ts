@@ -19,7 +19,7 @@ export type ListedBackup = BackupManifest & {
  * Whether a backup can be `latest`; other comments call such a backup eligible. A pre-restore backup is not eligible,
  * because it has data that was replaced on purpose, or comes from other servers.
  */
-export function isOrdinary({ kind }: Pick<BackupManifest, 'kind'>): boolean {
+export function canBeLatest({ kind }: Pick<BackupManifest, 'kind'>): boolean {
   return kind !== 'pre-restore';
 }
 
@@ -28,6 +28,6 @@ const UID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 /**
  * Whether the operator has set the origin of a backup. That origin is the UID of an OpenBaoCluster, so no clone has it.
  */
-export function isOfOperator({ origin = '' }: BackupManifest): boolean {
+export function hasOperatorOrigin({ origin = '' }: BackupManifest): boolean {
   return UID.test(origin);
 }

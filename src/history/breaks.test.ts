@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { contentsOf, keyOf, run } from './testing/days.ts';
+import { contentsWith, dayKey, run } from './testing/days.ts';
 
 const of = (index: number, members: string, membersIndex = 0) => ({
   raft: { index, term: 1, members: members.split(' '), membersIndex },
-  contents: contentsOf('a:9'),
+  contents: contentsWith('a:9'),
 });
 
 test.each([undefined, 'production'])(
@@ -15,7 +15,7 @@ test.each([undefined, 'production'])(
     }));
     expect(run(days)).toMatchObject({
       kept: [0, 1, 2, 3, 4],
-      held: { reason: 'OtherCluster', lastGood: keyOf(1) },
+      held: { reason: 'OtherCluster', lastGood: dayKey(1) },
     });
     expect(run(days, 2)).toEqual({ kept: [3, 4], held: undefined });
   },
@@ -23,7 +23,7 @@ test.each([undefined, 'production'])(
 
 test('the pre-restore backup of a clone does not prevent the break', () => {
   const days = [of(0, 'a'), { ...of(1, 'x'), kind: 'pre-restore' as const }, of(2, 'x')];
-  expect(run(days).held).toMatchObject({ lastGood: keyOf(0) });
+  expect(run(days).held).toMatchObject({ lastGood: dayKey(0) });
 });
 
 test('the first backup of servers that were all replaced deletes nothing, and is no break', () => {

@@ -6,31 +6,31 @@ import { posix } from 'node:path';
 import { folderOf } from '../base/paths.ts';
 import { parseObjectKey } from '../archive/keys.ts';
 import { isAccepted } from './acceptance.ts';
-import { isOrdinary, type ListedBackup } from './backup.ts';
+import { canBeLatest, type ListedBackup } from './backup.ts';
 import { byScope, type Break, type StoredBreak, type BreakMark, type History } from './history.ts';
 import {
-  breakOfLoss,
+  breakWithEvidence,
   findLosses,
   hasReturned,
   isBack,
   isFalseAlarm,
   isUndone,
-  lackedOfEngine,
-  type Loss,
+  describeLackedEngine,
+  type ContentLoss,
 } from './content-breaks.ts';
 import { wasTest } from './earlier-releases.ts';
-import { findIdentityBreaks, lackedAfter } from './identity-breaks.ts';
+import { findIdentityBreaks, describeLackedData } from './identity-breaks.ts';
 import {
-  after,
-  lineOf,
+  keyJustAfter,
+  findLineage,
   restoresBefore,
   sinceTakeOver,
-  type Line,
+  type Lineage,
   type OtherRestore,
-  type Step,
-  type Viewpoint,
-} from './line.ts';
-import { acceptanceIn } from './order.ts';
+  type BackupInLineage,
+  type CallerContext,
+} from './lineage.ts';
+import { acceptanceContext } from './order.ts';
 import { continues } from './raft-log.ts';
 import { nameOf } from '../archive/backup-names.ts';
 
@@ -38,8 +38,8 @@ import { nameOf } from '../archive/backup-names.ts';
  * Returns the breaks that are open at the backup `newest`. Breaks of the whole cluster come first, and then the losses
  * by size, largest first.
  */
-export function findBreaks(history: History, newest: ListedBackup, context: Viewpoint): Break[] {
-  const lineage = lineOf(history, newest, context);
+export function findBreaks(history: History, newest: ListedBackup, context: CallerContext): Break[] {
+  const lineage = findLineage(history, newest, context);
   const identity = findIdentityBreaks(history, lineage, newest);
   const compared = comparableBackups(history, lineage, newest);
   const losses = findLosses(compared);
@@ -48,7 +48,7 @@ export function findBreaks(history: History, newest: ListedBackup, context: View
   );
   const open = losses.filter((loss) => !isUndone(loss, compared)).sort((a, b) => b.size - a.size);
   const shown = dropEndedTotalLosses(
-    open.map((loss) => breakOfLoss(loss, compared)),
+    open.map((loss) => breakWithEvidence(loss, compared)),
     losses.map((loss) => loss.found),
   );
   const found = [...identity, ...shown];
@@ -76,14 +76,18 @@ function dropEndedTotalLosses(open: readonly Break[], all: readonly Break[]): Br
  * Returns the part of a lineage whose contents can be compared: the backups with the present cluster ID, without the
  * pre-restore backups of other servers. The restores before a dropped backup move to the next one that stays.
  */
-function comparableBackups({ restores }: History, { compared }: Line, newest: ListedBackup): Step[] {
+function comparableBackups(
+  { restores }: History,
+  { compared }: Lineage,
+  newest: ListedBackup,
+): BackupInLineage[] {
   const { id } = (
-    isOrdinary(newest) ? newest : (compared.findLast(({ backup }) => isOrdinary(backup))?.backup ?? newest)
+    canBeLatest(newest) ? newest : (compared.findLast(({ backup }) => canBeLatest(backup))?.backup ?? newest)
   ).cluster;
-  const own: Step[] = [];
+  const own: BackupInLineage[] = [];
   const pending: OtherRestore[] = [];
-  let takeOver: Step['takeOver'];
-  const first = compared.find(({ backup }) => isOrdinary(backup) && backup.cluster.id === id)?.backup;
+  let takeOver: BackupInLineage['takeOver'];
+  const first = compared.find(({ backup }) => canBeLatest(backup) && backup.cluster.id === id)?.backup;
   for (const { backup, takeOver: next, restores: others = [] } of compared) {
     takeOver = next ?? takeOver;
     pending.push(...others);
@@ -105,7 +109,7 @@ function isOfServers(
   first: ListedBackup | undefined,
 ): boolean {
   const other = previous ?? first;
-  if (isOrdinary(backup) || other === undefined) return true;
+  if (canBeLatest(backup) || other === undefined) return true;
   const fits = other === previous ? continues(other, backup) : continues(backup, other);
   return fits && !restores.some((restore) => restore.beside === backup.key && wasTest(restore, other));
 }
@@ -113,9 +117,9 @@ function isOfServers(
 /** What {@link findBreaks} has worked out before it reads the marks. */
 interface Findings {
   readonly history: History;
-  readonly lineage: Line;
-  readonly compared: readonly Step[];
-  readonly losses: readonly Loss[];
+  readonly lineage: Lineage;
+  readonly compared: readonly BackupInLineage[];
+  readonly losses: readonly ContentLoss[];
   readonly newest: ListedBackup;
 }
 
@@ -160,7 +164,7 @@ function breakFromMark(
   return {
     kind,
     message: `backup ${nameOf(firstBad ?? newest.key)} ${what} the older ${nameOf(lastGood)}`,
-    lacks: engine ? lackedOfEngine(engine.id, good) : lackedAfter(kind, lastGood, firstBad),
+    lacks: engine ? describeLackedEngine(engine.id, good) : describeLackedData(kind, lastGood, firstBad),
     lastGood,
     firstBad,
     keepsAll,
@@ -172,7 +176,7 @@ function breakFromMark(
 
 /** Whether a break from a mark is still open, if the manifest of its last good backup is available. */
 function isOpen(stored: Break, { lineage, compared }: Findings): boolean {
-  const isGood = ({ backup }: Step): boolean => backup.key === stored.lastGood;
+  const isGood = ({ backup }: BackupInLineage): boolean => backup.key === stored.lastGood;
   if (stored.kind !== 'EntriesLost') return sinceTakeOver(lineage.compared).slice(0, -1).some(isGood);
   const at = compared.findIndex(isGood);
   const good = compared[at]?.backup;
@@ -196,9 +200,11 @@ function isOpenWithoutManifest(stored: Break, { lineage, newest }: Findings): bo
     return false;
   const isRestored = lineage.compared.some(
     ({ backup, takeOver }) =>
-      backup.key > lastGood && takeOver?.key !== undefined && restoresBefore(takeOver, after(lastGood)),
+      backup.key > lastGood &&
+      takeOver?.key !== undefined &&
+      restoresBefore(takeOver, keyJustAfter(lastGood)),
   );
-  return !isRestored && !isAccepted(lastGood, acceptanceIn(lineage.backups, lineage.accepted));
+  return !isRestored && !isAccepted(lastGood, acceptanceContext(lineage.backups, lineage.accepted));
 }
 
 /**
@@ -209,12 +215,12 @@ export function backupShowingTakeOver(
   history: History,
   origin: string | undefined,
   clusterId: string | undefined,
-  context: Viewpoint,
+  context: CallerContext,
 ): ListedBackup | undefined {
   const last = history.backups.findLast((backup) => backup.origin === origin && backup.isTest !== true);
-  if (last === undefined || isOrdinary(last) || last.cluster.id !== clusterId) return undefined;
+  if (last === undefined || canBeLatest(last) || last.cluster.id !== clusterId) return undefined;
   const asEligible = { ...last, kind: 'manual' } as const;
-  return findIdentityBreaks(history, lineOf(history, asEligible, context), asEligible).length === 0
+  return findIdentityBreaks(history, findLineage(history, asEligible, context), asEligible).length === 0
     ? last
     : undefined;
 }

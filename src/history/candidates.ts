@@ -14,7 +14,7 @@ import { restoredKey, timeOfRestore, type Break, type History, type Restore } fr
 import { byFinish } from './latest.ts';
 import { oncePerEngine } from './losses.ts';
 import { continues, isOtherLog, sharesNoMember } from './raft-log.ts';
-import { seemsEmpty, type Doubt, type Verdict } from './verdict.ts';
+import { seemsEmpty, type Doubt, type LatestVerdict } from './verdict.ts';
 
 /** A candidate before it is compared with the others. */
 interface Option {
@@ -36,7 +36,7 @@ interface Option {
 type Reason = Pick<Option, 'key'> &
   Partial<Pick<Option, 'isRival' | 'isMisdated'>> & { readonly about: string };
 
-type VerdictWithLatest = Verdict & { readonly latest: ListedBackup };
+type VerdictWithLatest = LatestVerdict & { readonly latest: ListedBackup };
 
 /** The phrase that says why the alternative of a doubt may be right, for doubts that no break or restore has caused. */
 const ABOUT: Readonly<Partial<Record<DoubtReason, string>>> = {
@@ -90,12 +90,12 @@ export function findCandidates(
     isMisdated: all.some(({ isMisdated }) => isMisdated),
   }));
   return options
-    .map((option) => candidateOf(option, latest, describeLosses(option, options, history, verdict)))
+    .map((option) => toCandidate(option, latest, describeLosses(option, options, history, verdict)))
     .sort((a, b) => (b.time ?? '').localeCompare(a.time ?? ''));
 }
 
 /** Converts a backup into a candidate for a report. */
-export function candidateOf(
+export function toCandidate(
   { key, backup, about }: Pick<Option, 'key' | 'backup' | 'about'>,
   latest: ListedBackup,
   loses: readonly string[],
@@ -105,7 +105,7 @@ export function candidateOf(
     key,
     ...(name !== key && { id: name }),
     time: (backup?.started ?? parseObjectKey(key)?.time)?.toISOString(),
-    servers: backup && nodeIdsOf(backup),
+    servers: backup && memberNodeIds(backup),
     address: backup?.source?.address,
     about: about.join('; '),
     loses: [...loses],
@@ -113,7 +113,7 @@ export function candidateOf(
 }
 
 /** Returns the node IDs of the servers that made a backup, or undefined for a backup of an earlier release. */
-export function nodeIdsOf({ raft: { members } }: ListedBackup): string[] | undefined {
+export function memberNodeIds({ raft: { members } }: ListedBackup): string[] | undefined {
   return members?.map((member) => member.replace(/@[^@]*$/, ''));
 }
 
@@ -126,7 +126,7 @@ function describeRestore(restore: Restore): string {
 const isLoss = ({ kind }: Break): boolean => kind === 'EntriesLost';
 
 /** Returns the backups that still have data which `latest` has lost. */
-function beforeLosses({ against }: Verdict): Reason[] {
+function beforeLosses({ against }: LatestVerdict): Reason[] {
   const holders = against.filter(isLoss).flatMap((loss) => loss.withData.map((key) => ({ key, loss })));
   return [...Map.groupBy(holders, ({ key }) => key)].map(([key, all]) => {
     const lost = oncePerEngine(all.map(({ loss }) => loss)).map(({ lacks }) => lacks);

@@ -7,8 +7,8 @@
  */
 import { nameOf } from '../archive/backup-names.ts';
 import { isFromElsewhere } from './addresses.ts';
-import { isOfOperator, isOrdinary, type ListedBackup } from './backup.ts';
-import { sinceTakeOver, type Line, type Viewpoint } from './line.ts';
+import { hasOperatorOrigin, canBeLatest, type ListedBackup } from './backup.ts';
+import { sinceTakeOver, type Lineage, type CallerContext } from './lineage.ts';
 import { hasMemberAt } from './raft-log.ts';
 
 /**
@@ -21,8 +21,8 @@ export const MAX_OTHER_SERVERS = 3;
  * Returns the backups of strangers to `newest` that no acceptance or take-over has followed. There is one list for each
  * set of servers. The lists, and the backups in each list, are sorted newest first.
  */
-export function backupsOfStrangers({ compared }: Line, newest: ListedBackup): ListedBackup[][] {
-  if (isOfOperator(newest) || newest.raft.members === undefined) return [];
+export function backupsOfStrangers({ compared }: Lineage, newest: ListedBackup): ListedBackup[][] {
+  if (hasOperatorOrigin(newest) || newest.raft.members === undefined) return [];
   const own = { members: new Set(newest.raft.members), backups: [] as ListedBackup[] };
   const sets = [own];
   for (const { backup } of sinceTakeOver(compared).toReversed()) {
@@ -41,12 +41,12 @@ export function backupsOfStrangers({ compared }: Line, newest: ListedBackup): Li
 
 /** Returns the last backup of the servers that a command names, if they are strangers to the servers of `latest`. */
 export function lastOfNamedServers(
-  lineage: Line,
+  lineage: Lineage,
   latest: ListedBackup,
-  context: Viewpoint,
+  context: CallerContext,
 ): ListedBackup | undefined {
   const { addresses, raftAddress } = context;
-  const others = backupsOfStrangers(lineage, latest).flat().filter(isOrdinary);
+  const others = backupsOfStrangers(lineage, latest).flat().filter(canBeLatest);
   // The Raft member is checked before the address, because all servers that back up through 127.0.0.1 have one address.
   if (raftAddress !== undefined) {
     const ofMember = [latest, ...others].find((backup) => hasMemberAt(backup, raftAddress));

@@ -3,14 +3,14 @@ import { formatEngineList } from '../archive/engine-list.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import {
   attempt,
-  contentsOf,
-  DAY,
+  contentsWith,
+  DAY_MS,
   from,
-  keyOf,
+  dayKey,
   refilled,
   restore,
   run,
-  times,
+  repeatDay,
   type Day,
 } from './testing/days.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
@@ -19,7 +19,7 @@ import { planWithMarks } from './testing/past.ts';
 const kv = (secrets: number, versions = secrets): string =>
   `kv:${5 + secrets + versions}:${secrets}:${versions}`;
 const pki = (certificates: number, more = ''): Day => ({
-  contents: contentsOf(`pki:9 ${more}`, certificates),
+  contents: contentsWith(`pki:9 ${more}`, certificates),
 });
 
 const SCRATCH = { cluster: { id: 'scratch', name: '' } };
@@ -33,35 +33,35 @@ test.each<[string, Day]>([
   ['went into an older clone of the cluster', { ...restore('a:9', 0), raft: { index: 0, term: 1 } }],
   ['went into a recent clone of the cluster', restore('a:9', 0, { addresses: ['elsewhere'] })],
 ])('a restore that %s ends no hold', (_what, day) => {
-  const { kept, held } = run(['a:9', '', refilled, day, ...times(3, refilled)]);
-  expect([kept[0], held?.lastGood]).toEqual([0, keyOf(0)]);
+  const { kept, held } = run(['a:9', '', refilled, day, ...repeatDay(3, refilled)]);
+  expect([kept[0], held?.lastGood]).toEqual([0, dayKey(0)]);
 });
 
 test('a pre-restore backup without a restore hides no loss', () => {
-  const { kept, held } = run([kv(100), attempt(kv(100)), ...times(4, '')]);
-  expect([kept, held?.lastGood]).toEqual([[0, 1, 2, 3, 4, 5], keyOf(1)]);
+  const { kept, held } = run([kv(100), attempt(kv(100)), ...repeatDay(4, '')]);
+  expect([kept, held?.lastGood]).toEqual([[0, 1, 2, 3, 4, 5], dayKey(1)]);
 });
 
 test('a drill on other servers hides no loss, although they have the cluster ID', () => {
   const drill = restore('a:9', 0, { addresses: ['scratch'] });
-  const { kept, held } = run([from('here', 'a:9'), drill, ...times(4, from('here', ''))]);
-  expect([kept[0], held?.lastGood]).toEqual([0, keyOf(0)]);
+  const { kept, held } = run([from('here', 'a:9'), drill, ...repeatDay(4, from('here', ''))]);
+  expect([kept[0], held?.lastGood]).toEqual([0, dayKey(0)]);
 });
 
 test('an engine that is lost between a restore and the next backup is held until it is restored or accepted', () => {
-  const days = ['a:9', restore('a:9', 0), '', ...times(3, 'a:9')];
-  expect(run(days)).toMatchObject({ kept: [0, 1, 2, 4, 5], held: { lastGood: keyOf(0) } });
+  const days = ['a:9', restore('a:9', 0), '', ...repeatDay(3, 'a:9')];
+  expect(run(days)).toMatchObject({ kept: [0, 1, 2, 4, 5], held: { lastGood: dayKey(0) } });
   expect(run(days, 5).held).toBeUndefined();
   expect(run([...days, restore('a:9', 0), 'a:9']).held).toBeUndefined();
 });
 
 test('a hold names a backup that is kept', () => {
-  const { kept, held } = run(['a:9', ...times(3, '')]);
-  expect([kept, held?.lastGood, held?.key]).toEqual([[0, 2, 3], keyOf(0), keyOf(3)]);
+  const { kept, held } = run(['a:9', ...repeatDay(3, '')]);
+  expect([kept, held?.lastGood, held?.key]).toEqual([[0, 2, 3], dayKey(0), dayKey(3)]);
 });
 
 test("a clone without an origin keeps the last backup of the cluster's own server, until that is accepted", () => {
-  const days = [...times(2, from('here', 'a:9')), ...times(3, from('clone', 'a:9'))];
+  const days = [...repeatDay(2, from('here', 'a:9')), ...repeatDay(3, from('clone', 'a:9'))];
   expect(run(days)).toEqual({ kept: [1, 3, 4], held: undefined });
   expect(run(days, 4).kept).toEqual([3, 4]);
   expect(run(Array.from({ length: 9 }, (_, at) => from(`host-${at}`, 'a:9'))).kept).toEqual([5, 6, 7, 8]);
@@ -77,16 +77,16 @@ test('a log that went back is said to be of other servers if the snapshots show 
 });
 
 test('failed restores do not displace the backup that undoes a real one', () => {
-  expect(run(['', restore('a:9', 0), ...times(5, attempt('')), ''])).toEqual({
+  expect(run(['', restore('a:9', 0), ...repeatDay(5, attempt('')), ''])).toEqual({
     kept: [0, 1, 2, 3, 4, 5, 6, 7],
     held: undefined,
   });
 });
 
 test('a pre-restore backup that is too old stays as long as it explains a loss', () => {
-  const upgrade: Day = { kind: 'pre-upgrade', contents: contentsOf('a:9') };
-  const rest = [restore('a:9', 0), ...times(3, restore('', 0)), ...times(3, '')];
-  const limits = { maxAge: 2 * DAY };
+  const upgrade: Day = { kind: 'pre-upgrade', contents: contentsWith('a:9') };
+  const rest = [restore('a:9', 0), ...repeatDay(3, restore('', 0)), ...repeatDay(3, '')];
+  const limits = { maxAge: 2 * DAY_MS };
   expect(run(['', upgrade, ...rest], undefined, limits)).toEqual({
     kept: [1, 2, 3, 4, 5, 7, 8],
     held: undefined,
@@ -95,38 +95,42 @@ test('a pre-restore backup that is too old stays as long as it explains a loss',
 });
 
 test.each<[string, Day[], number[]]>([
-  ['a small engine is disabled', ['a:21', 'a:21', ...times(4, '')], [1, 4, 5]],
-  ['an engine is disabled beside a larger one', [`b:900 ${kv(100)}`, ...times(4, 'b:900')], [0, 3, 4]],
-  ['a slightly shrunk engine is disabled', ['b:900 a:100', 'b:900 a:99', ...times(4, 'b:900')], [1, 4, 5]],
-  ['all versions are destroyed', [kv(200), ...times(4, kv(200, 0))], [0, 3, 4]],
-  ['secrets are deleted while versions grow', [kv(200), ...times(4, kv(50, 500))], [0, 3, 4]],
-  ['an emptied engine is filled with other secrets', ['a:9', '', ...times(4, 'a:9')], [0, 1, 4, 5]],
+  ['a small engine is disabled', ['a:21', 'a:21', ...repeatDay(4, '')], [1, 4, 5]],
+  ['an engine is disabled beside a larger one', [`b:900 ${kv(100)}`, ...repeatDay(4, 'b:900')], [0, 3, 4]],
+  [
+    'a slightly shrunk engine is disabled',
+    ['b:900 a:100', 'b:900 a:99', ...repeatDay(4, 'b:900')],
+    [1, 4, 5],
+  ],
+  ['all versions are destroyed', [kv(200), ...repeatDay(4, kv(200, 0))], [0, 3, 4]],
+  ['secrets are deleted while versions grow', [kv(200), ...repeatDay(4, kv(50, 500))], [0, 3, 4]],
+  ['an emptied engine is filled with other secrets', ['a:9', '', ...repeatDay(4, 'a:9')], [0, 1, 4, 5]],
   [
     'the last backup of an earlier release had more engines',
-    [{ contents: { entries: 60, mounts: 2 } }, 'b:4', ...times(3, 'b:4 c:1')],
+    [{ contents: { entries: 60, mounts: 2 } }, 'b:4', ...repeatDay(3, 'b:4 c:1')],
     [0, 1, 3, 4],
   ],
 ])('the last good backup stays and the others rotate when %s', (_what, days, kept) => {
-  const key = keyOf(days.length - 1);
+  const key = dayKey(days.length - 1);
   expect(run(days)).toMatchObject({
     kept,
-    held: { reason: 'EntriesLost', key, lastGood: keyOf(kept[0] ?? 0) },
+    held: { reason: 'EntriesLost', key, lastGood: dayKey(kept[0] ?? 0) },
   });
   expect(run(days, days.length - 1)).toEqual({ kept: kept.slice(-2), held: undefined });
 });
 
 test.each<[string, Day[]]>([
-  ['beside many certificates', [pki(300, kv(100)), ...times(3, pki(300))]],
-  ['and certificates are issued afterwards', [pki(0, kv(100)), pki(0), ...times(3, pki(200))]],
-  ['and another engine grows', [kv(100), '', ...times(3, 'b:900')]],
+  ['beside many certificates', [pki(300, kv(100)), ...repeatDay(3, pki(300))]],
+  ['and certificates are issued afterwards', [pki(0, kv(100)), pki(0), ...repeatDay(3, pki(200))]],
+  ['and another engine grows', [kv(100), '', ...repeatDay(3, 'b:900')]],
 ])('RET-3: nothing is deleted when most data is lost %s', (_what, days) => {
-  expect(run(days)).toMatchObject({ kept: [...days.keys()], held: { lastGood: keyOf(0) } });
+  expect(run(days)).toMatchObject({ kept: [...days.keys()], held: { lastGood: dayKey(0) } });
 });
 
 test('secrets that are deleted over several backups are compared with the largest kept one', () => {
   const { kept, held } = run([200, 110, 55, 20, 0, 0, 0].map((secrets) => `b:900 ${kv(secrets)}`));
   expect(kept).toContain(0);
-  expect(held?.lastGood).toBe(keyOf(0));
+  expect(held?.lastGood).toBe(dayKey(0));
 });
 
 test.each<[string, Day[]]>([
@@ -152,33 +156,33 @@ test('a backup that a slow clock dated before the accepted one is still compared
       started,
       finished: started,
       raft: { index, term: 1 },
-      contents: contentsOf(engines),
+      contents: contentsWith(engines),
     });
   };
   const [slow, accepted, verified] = [on(10, 2, 'a:9'), on(15, 1, '').key, on(21, 3, '')];
   const modified = new Map([[slow.key, on(20, 2, '').finished]]);
   const stored = { verified, manifests: [slow, verified], withoutObject: [], accepted, modified };
-  const plan = planWithMarks(stored, { maxCount: 1, abandonedAfter: DAY }, verified.finished);
+  const plan = planWithMarks(stored, { maxCount: 1, abandonedAfter: DAY_MS }, verified.finished);
   expect(plan).toMatchObject({ held: { lastGood: slow.key }, delete: [] });
 });
 
 test('a log that went back stays a hold in a copy whose store times have another order', () => {
   const on = (day: number, index: number): BackupManifest => {
-    const started = new Date(day * DAY);
+    const started = new Date(day * DAY_MS);
     return aManifest({
-      key: keyOf(day),
+      key: dayKey(day),
       started,
       finished: started,
       raft: { index, term: 1 },
-      contents: contentsOf('a:9'),
+      contents: contentsWith('a:9'),
     });
   };
   let manifests = [on(0, 10), on(1, 50), on(2, 20)];
-  const modified = new Map([0, 2, 1].map((day, at) => [keyOf(day), new Date(3 * DAY + at)]));
+  const modified = new Map([0, 2, 1].map((day, at) => [dayKey(day), new Date(3 * DAY_MS + at)]));
   for (const verified of [on(4, 60), on(5, 70), on(6, 80)]) {
     const stored = { verified, manifests: [...manifests, verified], withoutObject: [], modified };
-    const plan = planWithMarks(stored, { maxCount: 1, abandonedAfter: DAY }, verified.finished);
-    expect(plan.held).toMatchObject({ reason: 'LogWentBack', lastGood: keyOf(1) });
+    const plan = planWithMarks(stored, { maxCount: 1, abandonedAfter: DAY_MS }, verified.finished);
+    expect(plan.held).toMatchObject({ reason: 'LogWentBack', lastGood: dayKey(1) });
     manifests = stored.manifests.filter(({ key }) => plan.keep.some((kept) => kept.key === key));
   }
   expect(manifests.map(({ raft }) => raft.index)).toEqual([10, 50, 20, 60, 70, 80]);

@@ -4,10 +4,17 @@
  */
 import { MAX_LISTED_ENGINES, type EngineCounts } from '../archive/engine-list.ts';
 import type { ListedBackup } from './backup.ts';
-import { basisOf, enginesOf, keepsShare, totalsOf, type Basis, type Change } from './counts.ts';
+import {
+  commonBasis,
+  listedEngines,
+  keepsShare,
+  comparableTotals,
+  type Basis,
+  type CountChange,
+} from './counts.ts';
 import type { Break } from './history.ts';
 import { describeLostEngine, type Measure } from './losses.ts';
-import { after, restoresBefore, type Step, type TakeOver } from './line.ts';
+import { keyJustAfter, restoresBefore, type BackupInLineage, type TakeOver } from './lineage.ts';
 import { nameOf } from '../archive/backup-names.ts';
 
 /** A count that falls below this share of an earlier count is a loss. */
@@ -27,7 +34,7 @@ interface Sample {
 }
 
 /** A content break, with the facts that are needed to find out whether it has ended. */
-export interface Loss {
+export interface ContentLoss {
   readonly found: Break;
   /** The backup that has the lost data. */
   readonly good: ListedBackup;
@@ -43,8 +50,8 @@ export interface Loss {
  * backups in between creates none.
  * @param compared the backups of one cluster ID, oldest first
  */
-export function findLosses(compared: readonly Step[]): Loss[] {
-  const losses: Loss[] = [];
+export function findLosses(compared: readonly BackupInLineage[]): ContentLoss[] {
+  const losses: ContentLoss[] = [];
   let peaks = new Map<string, Map<Measure, Sample>>();
   let previous: ListedBackup | undefined;
   for (const [at, { backup, takeOver }] of compared.entries()) {
@@ -65,12 +72,12 @@ export function findLosses(compared: readonly Step[]): Loss[] {
   return losses;
 }
 
-type DetectedLoss = Omit<Loss, 'at'>;
+type DetectedLoss = Omit<ContentLoss, 'at'>;
 
 /** Builds the loss between a good and a bad backup. `more` replaces fields of its break. */
 function makeLoss(
   [good, bad]: readonly [ListedBackup, ListedBackup],
-  { had, left }: Change,
+  { had, left }: CountChange,
   what: string,
   more: Partial<Break> = {},
 ): DetectedLoss {
@@ -83,7 +90,7 @@ function makeLoss(
     firstBad,
     keepsAll: false,
     withData: [lastGood],
-    ...(basisOf(good, bad) === 'lasting' && { isOfLasting: true }),
+    ...(commonBasis(good, bad) === 'lasting' && { isOfLasting: true }),
     ...more,
   } as const;
   return { found, good, size: had - left };
@@ -98,7 +105,7 @@ function compareEngines(
   previous: ListedBackup | undefined,
   backup: ListedBackup,
 ): DetectedLoss[] {
-  const listed = enginesOf(backup);
+  const listed = listedEngines(backup);
   if (listed === undefined) return [];
   for (const id of listed.keys()) if (!peaks.has(id)) peaks.set(id, new Map());
   // A full list leaves out the smallest engines, so an unlisted engine may be as large as the last listed one.
@@ -125,8 +132,8 @@ function compareEngines(
 }
 
 /** Returns the counts of two samples on the basis that both backups have. */
-function compareSamples(older: Sample, newer: Sample): Change {
-  const basis = basisOf(older.backup, newer.backup);
+function compareSamples(older: Sample, newer: Sample): CountChange {
+  const basis = commonBasis(older.backup, newer.backup);
   // A transit engine without keys still has settings, which look like secrets of KV version 1 and must not count.
   const hasNoKeys =
     basis === 'lasting' && older.kind === 'transit' && newer.isListed && newer.kind === undefined;
@@ -143,7 +150,7 @@ function takeSample(
   measure: Measure,
   unlisted: (basis: Basis) => number = () => 0,
 ): Sample {
-  const [all, lasting] = [enginesOf(backup)?.get(id), enginesOf(backup, 'lasting')?.get(id)];
+  const [all, lasting] = [listedEngines(backup)?.get(id), listedEngines(backup, 'lasting')?.get(id)];
   const counts = {
     all: all?.[measure] ?? unlisted('all'),
     lasting: lasting?.[measure] ?? unlisted('lasting'),
@@ -169,7 +176,7 @@ function engineLoss(
   const hasVanished = !isListed && takeSample(good.backup, id, 'secrets').counts.all > 0;
   const withData = [...new Set([good.backup.key, ...(drop.had > 0 ? [previous.key] : [])])];
   const change = compareSamples(good, bad);
-  const kind = engineKind(good.backup, id, basisOf(good.backup, bad.backup));
+  const kind = engineKind(good.backup, id, commonBasis(good.backup, bad.backup));
   const lacks = describeLostEngine({ id, kind, measure, ...change });
   const [older, newer] = [good, bad].map(({ backup }) => nameOf(backup.key));
   const state = hasVanished ? 'gone' : isListed ? 'empty' : 'empty or gone';
@@ -189,17 +196,17 @@ function engineLoss(
  * Returns the kind of an engine. Only the lasting counts name kinds, but an engine that counts secrets is KV version 2.
  */
 function engineKind(backup: ListedBackup, id: string, basis: Basis): EngineCounts['kind'] {
-  const { kind, secrets = 0 } = enginesOf(backup, basis)?.get(id) ?? {};
+  const { kind, secrets = 0 } = listedEngines(backup, basis)?.get(id) ?? {};
   return secrets > 0 ? 'kv2' : kind;
 }
 
 /** Describes the lost data of an engine, for a break that only a mark shows. */
-export function lackedOfEngine(id: string, good: ListedBackup | undefined): string {
-  const counts = good && enginesOf(good, basisOf(good))?.get(id);
+export function describeLackedEngine(id: string, good: ListedBackup | undefined): string {
+  const counts = good && listedEngines(good, commonBasis(good))?.get(id);
   const measure = MEASURES.find((name) => (counts?.[name] ?? 0) > 0);
   if (good === undefined || counts === undefined || measure === undefined)
     return `data of the secrets engine with UUID ${id}`;
-  const kind = engineKind(good, id, basisOf(good));
+  const kind = engineKind(good, id, commonBasis(good));
   return `data of ${describeLostEngine({ id, kind, measure, had: counts[measure], left: 0 })}`;
 }
 
@@ -209,12 +216,12 @@ export function lackedOfEngine(id: string, good: ListedBackup | undefined): stri
  * a drop in the number of engines is a loss too.
  */
 function compareTotals(previous: ListedBackup, backup: ListedBackup): DetectedLoss[] {
-  const totals = totalsOf(previous, backup);
+  const totals = comparableTotals(previous, backup);
   if (totals === undefined) return [];
   const { entries, mounts } = totals;
   if (!keepsShare(totals, LOST))
     return [makeLoss([previous, backup], entries, 'entries', { keepsAll: true })];
-  const isListed = (enginesOf(previous)?.size ?? Infinity) < MAX_LISTED_ENGINES;
+  const isListed = (listedEngines(previous)?.size ?? Infinity) < MAX_LISTED_ENGINES;
   return isListed || mounts.left >= mounts.had
     ? []
     : [{ ...makeLoss([previous, backup], mounts, 'secrets engines'), size: 0 }];
@@ -228,9 +235,9 @@ function compareTotals(previous: ListedBackup, backup: ListedBackup): DetectedLo
 export function isFalseAlarm(found: Break, good: ListedBackup, bad: ListedBackup | undefined): boolean {
   const { engine, keepsAll, isOfLasting } = found;
   if (isOfLasting === true) return false;
-  if (engine !== undefined && enginesOf(good, 'lasting')?.get(engine.id)?.entries === 0) return true;
+  if (engine !== undefined && listedEngines(good, 'lasting')?.get(engine.id)?.entries === 0) return true;
   const isComparable =
-    bad !== undefined && basisOf(good, bad) === 'lasting' && (keepsAll || engine !== undefined);
+    bad !== undefined && commonBasis(good, bad) === 'lasting' && (keepsAll || engine !== undefined);
   return isComparable && hasDataOf(good, bad, found, LOST);
 }
 
@@ -239,7 +246,7 @@ export function isFalseAlarm(found: Break, good: ListedBackup, bad: ListedBackup
  * a vanished engine. The result must stay true whichever backups are deleted later, so half of the data is enough here.
  * The mark of the loss has to pass the stricter test of {@link isBack}.
  */
-export function isUndone({ found, good, at }: Loss, compared: readonly Step[]): boolean {
+export function isUndone({ found, good, at }: ContentLoss, compared: readonly BackupInLineage[]): boolean {
   const has = (backup: ListedBackup): boolean => hasDataOf(good, backup, found, LOST);
   const bringsBack = (restore: TakeOver | undefined): boolean =>
     restore !== undefined && restoresBefore(restore, found.firstBad ?? '');
@@ -254,11 +261,11 @@ export function isUndone({ found, good, at }: Loss, compared: readonly Step[]): 
  * Whether a restore has brought back nearly all data of a break that a mark stores.
  * @param later the compared backups after the first bad one
  */
-export function isBack(found: Break, good: ListedBackup, later: readonly Step[]): boolean {
+export function isBack(found: Break, good: ListedBackup, later: readonly BackupInLineage[]): boolean {
   const has = (backup: ListedBackup | undefined): boolean =>
     backup !== undefined && hasDataOf(good, backup, found, REGAINED);
   const bringsBack = (restore: TakeOver): boolean =>
-    restoresBefore(restore, found.firstBad ?? after(found.lastGood));
+    restoresBefore(restore, found.firstBad ?? keyJustAfter(found.lastGood));
   return later.some(({ backup, takeOver, restores = [] }) => {
     if (takeOver !== undefined && bringsBack(takeOver)) return has(takeOver.restored ?? backup);
     const isRestored = restores.some(
@@ -270,20 +277,20 @@ export function isBack(found: Break, good: ListedBackup, later: readonly Step[])
 
 /** Whether a backup has the engine that had vanished in a break. Only a restore brings an engine's UUID back. */
 export function hasReturned({ engine }: Break, backup: ListedBackup): boolean {
-  return engine?.hasVanished === true && enginesOf(backup)?.has(engine.id) === true;
+  return engine?.hasVanished === true && listedEngines(backup)?.has(engine.id) === true;
 }
 
 /**
  * Whether a backup has at least a share of the data of the good backup: of the break's engine, or else of all entries.
  */
 function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: Break, share: number): boolean {
-  if (engine !== undefined && enginesOf(good)?.has(engine.id) === true) {
+  if (engine !== undefined && listedEngines(good)?.has(engine.id) === true) {
     const changes = MEASURES.map((measure) =>
       compareSamples(takeSample(good, engine.id, measure), takeSample(backup, engine.id, measure)),
     );
     return changes.every(({ had, left }) => left >= had * share);
   }
-  const totals = totalsOf(good, backup);
+  const totals = comparableTotals(good, backup);
   return totals === undefined || keepsShare(totals, share);
 }
 
@@ -291,7 +298,10 @@ function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: Break, 
  * Returns the break of an open loss, with the last backup that still shows the loss as its `evidence`. Earlier
  * executors read no marks, and need that backup to see the loss.
  */
-export function breakOfLoss({ found, good, at }: Loss, compared: readonly Step[]): Break {
+export function breakWithEvidence(
+  { found, good, at }: ContentLoss,
+  compared: readonly BackupInLineage[],
+): Break {
   const since = compared.slice(at).map(({ backup }) => backup);
   const end = since.findIndex((backup, position) => position > 0 && hasDataOf(good, backup, found, LOST));
   const low = found.engine === undefined ? since[0] : since.at(end < 0 ? -1 : end - 1);

@@ -18,7 +18,7 @@ export type Engines = ReadonlyMap<string, EngineCounts>;
 const parsed = new WeakMap<ListedBackup, Readonly<Record<Basis, Engines | undefined>>>();
 
 /** Returns the secrets engines that a manifest lists, or undefined if it has no list for this basis. */
-export function enginesOf(backup: ListedBackup, basis: Basis = 'all'): Engines | undefined {
+export function listedEngines(backup: ListedBackup, basis: Basis = 'all'): Engines | undefined {
   const { contents } = backup;
   if (!parsed.has(backup))
     parsed.set(backup, { all: parseEngineList(contents?.engines), lasting: parseLastingList(contents) });
@@ -26,20 +26,20 @@ export function enginesOf(backup: ListedBackup, basis: Basis = 'all'): Engines |
 }
 
 /** Returns the best set of counts that all of these backups have. */
-export function basisOf(...backups: readonly ListedBackup[]): Basis {
-  return backups.every((backup) => enginesOf(backup, 'lasting') !== undefined) ? 'lasting' : 'all';
+export function commonBasis(...backups: readonly ListedBackup[]): Basis {
+  return backups.every((backup) => listedEngines(backup, 'lasting') !== undefined) ? 'lasting' : 'all';
 }
 
 /** One count in two backups: what the older backup `had`, and what is `left` in the newer one. */
-export interface Change {
+export interface CountChange {
   readonly had: number;
   readonly left: number;
 }
 
 /** The total counts of two backups. */
 export interface Totals {
-  readonly entries: Change;
-  readonly mounts: Change;
+  readonly entries: CountChange;
+  readonly mounts: CountChange;
   /** A number that is added to both counts of entries before they are compared. See {@link NEW_SERVER}. */
   readonly base: number;
 }
@@ -51,7 +51,7 @@ export interface Totals {
 const NEW_SERVER = 36;
 
 /** Returns the total counts of two backups on the same basis, or undefined if one of the backups has no counts. */
-export function totalsOf(older: ListedBackup, newer: ListedBackup): Totals | undefined {
+export function comparableTotals(older: ListedBackup, newer: ListedBackup): Totals | undefined {
   const [before, now] = [older.contents, comparableContents(newer, older)];
   if (before === undefined || now === undefined) return undefined;
   if (before.lasting !== undefined && now.lasting !== undefined) {

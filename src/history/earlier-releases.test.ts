@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { attempt, from, keyOf, refilled, restore, run, times, type Day } from './testing/days.ts';
+import { attempt, from, dayKey, refilled, restore, run, repeatDay, type Day } from './testing/days.ts';
 
 describe.each<[string, Day]>([
   ['recorded', restore('a:9', 0)],
@@ -11,8 +11,8 @@ describe.each<[string, Day]>([
   const daysWith = (later: Day): Day[] => [
     from('here', ''),
     first,
-    ...times(4, later),
-    ...times(3, from('here', '')),
+    ...repeatDay(4, later),
+    ...repeatDay(3, from('here', '')),
   ];
 
   test.each<[string, Day]>([
@@ -41,6 +41,6 @@ test('a restore into the leader is no drill if the standby that sends backups is
 test.each([attempt(''), restore('', 0, { proven: false }), restore('', 0, { addresses: ['alias'] })])(
   'a restore that is not recorded, not confirmed or into other servers ends no hold: %#',
   (day) => {
-    expect(run(['a:9', '', day, refilled]).held?.lastGood).toBe(keyOf(0));
+    expect(run(['a:9', '', day, refilled]).held?.lastGood).toBe(dayKey(0));
   },
 );

@@ -11,7 +11,7 @@ import { isFromElsewhere, shareAddress } from './addresses.ts';
 import type { ListedBackup } from './backup.ts';
 import type { Restore } from './history.ts';
 import { continues } from './raft-log.ts';
-import type { Stored } from './records.ts';
+import type { StoredRecord } from './records.ts';
 import * as z from 'zod';
 
 /**
@@ -39,12 +39,12 @@ export interface Marks {
   /** The marked backup. Absent if its manifest cannot be read. */
   readonly backup?: ListedBackup | undefined;
   /** The marks of the restores that followed this backup. */
-  readonly replaced: readonly Stored<Replaced>[];
+  readonly replaced: readonly StoredRecord<Replaced>[];
   /**
    * The mark `.restored`, which says that this backup was restored. Only the time at which the store received it
    * counts.
    */
-  readonly restored?: Omit<Stored<never>, 'content'> | undefined;
+  readonly restored?: Omit<StoredRecord<never>, 'content'> | undefined;
 }
 
 /** Returns the recorded restores, and in addition the restores that only marks show. */

@@ -4,7 +4,7 @@
  */
 import { posix } from 'node:path';
 import type { ListedBackup } from './backup.ts';
-import { isFirstHand } from './order.ts';
+import { isOriginalUpload } from './order.ts';
 /** The values of {@link Break.kind}. Marks in the bucket store them, so they must not be renamed. */
 export const BREAK_KINDS = [
   'OtherCluster',
@@ -182,7 +182,8 @@ export function isAfter(restore: Restore, backup: ListedBackup): boolean {
   const { finished, stored = finished, firstStored } = backup;
   const delay = restore.received.getTime() - stored.getTime();
   if (restore.time === undefined) return delay > 0;
-  const isComparable = firstStored === undefined && restore.copied !== true && isFirstHand(finished, stored);
+  const isComparable =
+    firstStored === undefined && restore.copied !== true && isOriginalUpload(finished, stored);
   return timeOfRestore(restore) >= startOfBackup(backup) || (isComparable && delay > ROUNDING_MS);
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { findBreaks } from './breaks.ts';
 import type { Break } from './history.ts';
-import { historyOf, type MarkedBackup } from './testing/past.ts';
+import { historyWithMarks, type MarkedBackup } from './testing/past.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
 
@@ -25,7 +25,7 @@ function backup(day: number, text: string): BackupManifest {
 
 /** The first break of the whole cluster. */
 function findClusterLoss(backups: readonly MarkedBackup[], accepted?: string) {
-  const [found] = findBreaks(historyOf(backups), backups.at(-1) as MarkedBackup, { accepted });
+  const [found] = findBreaks(historyWithMarks(backups), backups.at(-1) as MarkedBackup, { accepted });
   return found && { ...found, reason: found.kind };
 }
 
@@ -146,7 +146,7 @@ test('an origin does not succeed a clone that ran beside it, once its first back
     { ...backup(3, 'A 720'), origin: 'production' },
   ];
   const breaksOf = (backups: MarkedBackup[]) =>
-    findBreaks(historyOf(backups, { acceptances: [own] }), next, {}).map(({ kind }) => kind);
+    findBreaks(historyWithMarks(backups, { acceptances: [own] }), next, {}).map(({ kind }) => kind);
   expect(breaksOf([clone, next])).toEqual(breaksOf([own, clone, next]));
   expect(breaksOf([clone, next])).not.toContain('EntriesLost');
 });

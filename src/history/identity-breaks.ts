@@ -2,9 +2,9 @@
  * Finds the identity breaks: those after which the backups come from another cluster, from other servers, or from a
  * Raft log that went back.
  */
-import { isOrdinary, type ListedBackup } from './backup.ts';
+import { canBeLatest, type ListedBackup } from './backup.ts';
 import type { Break, History } from './history.ts';
-import { sinceTakeOver, type Line, type TakeOver } from './line.ts';
+import { sinceTakeOver, type Lineage, type TakeOver } from './lineage.ts';
 import { isOtherLog, sharesNoMember } from './raft-log.ts';
 import { nameOf } from '../archive/backup-names.ts';
 
@@ -12,10 +12,10 @@ import { nameOf } from '../archive/backup-names.ts';
  * Returns the first identity break of each kind since the last acceptance or take-over. Only an acceptance or a
  * take-over ends such a break. A log that grows past its old end brings no data back.
  */
-export function findIdentityBreaks(history: History, lineage: Line, newest: ListedBackup): Break[] {
+export function findIdentityBreaks(history: History, lineage: Lineage, newest: ListedBackup): Break[] {
   const compared = sinceTakeOver(lineage.compared);
-  const eligible = compared.map(({ backup }) => backup).filter(isOrdinary);
-  const own = isOrdinary(newest) ? newest : eligible.at(-1);
+  const eligible = compared.map(({ backup }) => backup).filter(canBeLatest);
+  const own = canBeLatest(newest) ? newest : eligible.at(-1);
   if (own === undefined) return [];
   const found = [
     ...breakAfterTakeOver(compared[0]?.takeOver, eligible[0]),
@@ -37,7 +37,7 @@ function identityBreak(kind: Break['kind'], lastGood: string, firstBad: string, 
   return {
     kind,
     message: `backup ${nameOf(firstBad)} ${message}`,
-    lacks: lackedAfter(kind, lastGood, firstBad),
+    lacks: describeLackedData(kind, lastGood, firstBad),
     lastGood,
     firstBad,
     keepsAll: true,
@@ -46,7 +46,7 @@ function identityBreak(kind: Break['kind'], lastGood: string, firstBad: string, 
 }
 
 /** Describes what the backups after a break lack, if only the kind of the break is known. */
-export function lackedAfter(kind: Break['kind'], lastGood: string, firstBad = lastGood): string {
+export function describeLackedData(kind: Break['kind'], lastGood: string, firstBad = lastGood): string {
   const name = nameOf(lastGood, firstBad);
   return {
     OtherCluster: `all data of the other cluster that made ${name}`,
@@ -132,7 +132,7 @@ function logWentBack(earlier: ListedBackup, later: ListedBackup): Break | undefi
   const message = `${behind}. They are of other servers, so the index does not show which is right: check that neither is a clone`;
   return {
     ...identityBreak('LogWentBack', earlier.key, later.key, message),
-    lacks: lackedAfter('OtherServers', earlier.key, later.key),
+    lacks: describeLackedData('OtherServers', earlier.key, later.key),
   };
 }
 
@@ -148,11 +148,16 @@ function isComparable(earlier: ListedBackup, later: ListedBackup): boolean {
 /**
  * Returns a break if a cluster with another ID, and an origin outside the lineage, has backed up here since `first`.
  */
-function sharedFolder({ backups }: History, lineage: Line, own: ListedBackup, first: ListedBackup): Break[] {
+function sharedFolder(
+  { backups }: History,
+  lineage: Lineage,
+  own: ListedBackup,
+  first: ListedBackup,
+): Break[] {
   const origins = new Set(lineage.backups.map(({ origin }) => origin));
   const other = backups.findLast(
     (backup) =>
-      isOrdinary(backup) &&
+      canBeLatest(backup) &&
       !origins.has(backup.origin) &&
       backup.cluster.id !== own.cluster.id &&
       backup.started > first.started,
@@ -167,11 +172,11 @@ function sharedFolder({ backups }: History, lineage: Line, own: ListedBackup, fi
  * Returns the backups of predecessors: the other cluster IDs in a lineage that no person has decided against, by an
  * acceptance or a take-over.
  */
-export function predecessorsOn({ backups, compared }: Line, { cluster }: ListedBackup): ListedBackup[] {
+export function findPredecessors({ backups, compared }: Lineage, { cluster }: ListedBackup): ListedBackup[] {
   const undecided = sinceTakeOver(compared);
-  const eligible = undecided.map(({ backup }) => backup).filter(isOrdinary);
+  const eligible = undecided.map(({ backup }) => backup).filter(canBeLatest);
   const ids = new Set([undecided[0]?.takeOver?.clusterId, ...eligible.map((backup) => backup.cluster.id)]);
   return backups.filter(
-    (backup) => isOrdinary(backup) && backup.cluster.id !== cluster.id && ids.has(backup.cluster.id),
+    (backup) => canBeLatest(backup) && backup.cluster.id !== cluster.id && ids.has(backup.cluster.id),
   );
 }

@@ -2,22 +2,22 @@ import { expect, test } from '@jest/globals';
 import { aManifest } from '../archive/testing/manifest.ts';
 import { EMPTY_PAST } from './history.ts';
 import { wantedInCopy } from './retention.ts';
-import { contentsOf, DAY, keyOf, run, times, type Day } from './testing/days.ts';
-import { judge } from './verdict.ts';
+import { contentsWith, DAY_MS, dayKey, run, repeatDay, type Day } from './testing/days.ts';
+import { evaluateLatest } from './verdict.ts';
 
 const [BOTH, ONE] = ['a:90 branch:9', 'a:90'];
 const keeping = (engines: string, days = 5) => ({
-  contents: contentsOf(engines),
+  contents: contentsWith(engines),
   keepLostSeconds: days * 86_400,
 });
-const lostFor = (days: number): Day[] => [keeping(BOTH), keeping(BOTH), ...times(days, keeping(ONE))];
+const lostFor = (days: number): Day[] => [keeping(BOTH), keeping(BOTH), ...repeatDay(days, keeping(ONE))];
 
 test('the last backup with a lost engine is kept for that long after the first without it, and nothing is held', () => {
-  const until = new Date(7 * DAY).toISOString();
+  const until = new Date(7 * DAY_MS).toISOString();
   expect(run(lostFor(5))).toEqual({
     kept: [1, 2, 5, 6],
     keptLosses: {
-      losses: [{ what: expect.stringContaining('UUID branch'), engine: 'branch', backup: keyOf(1), until }],
+      losses: [{ what: expect.stringContaining('UUID branch'), engine: 'branch', backup: dayKey(1), until }],
     },
   });
   expect(run(lostFor(6))).toEqual({ kept: [2, 6, 7] });
@@ -25,22 +25,22 @@ test('the last backup with a lost engine is kept for that long after the first w
 });
 
 test('a loss from before the setting is kept for the whole time too', () => {
-  const before = [BOTH, ...times(20, ONE)];
+  const before = [BOTH, ...repeatDay(20, ONE)];
   expect(run(before).held?.reason).toBe('EntriesLost');
-  expect(run([...before, ...times(5, keeping(ONE))])).toMatchObject({
+  expect(run([...before, ...repeatDay(5, keeping(ONE))])).toMatchObject({
     kept: [0, 21, 24, 25],
     held: undefined,
   });
-  expect(run([...before, ...times(7, keeping(ONE))]).kept).toEqual([26, 27]);
+  expect(run([...before, ...repeatDay(7, keeping(ONE))]).kept).toEqual([26, 27]);
 });
 
 test('once the setting is removed, a loss that is still kept raises an alarm', () => {
-  expect(run([...lostFor(2), ONE]).held).toMatchObject({ reason: 'EntriesLost', lastGood: keyOf(1) });
+  expect(run([...lostFor(2), ONE]).held).toMatchObject({ reason: 'EntriesLost', lastGood: dayKey(1) });
 });
 
 test('a loss that has ended does not begin again because a pin keeps an older backup with its data', () => {
   for (let days = 6; days < 20; days += 1) {
-    const { kept, ...reported } = run(lostFor(days), undefined, { pinned: [keyOf(0)] });
+    const { kept, ...reported } = run(lostFor(days), undefined, { pinned: [dayKey(0)] });
     expect([kept, reported]).toEqual([[0, 2, days, days + 1], {}]);
   }
 });
@@ -52,7 +52,7 @@ test('with an engine removed every day, no more backups are kept than the time n
 });
 
 test('a break of the whole cluster stays an alarm, with the engines that went with it', () => {
-  const { held, kept } = run([keeping('a:900 b:9'), ...times(9, keeping('b:9'))]);
+  const { held, kept } = run([keeping('a:900 b:9'), ...repeatDay(9, keeping('b:9'))]);
   expect(kept).toHaveLength(10);
   expect(held?.losses.map(({ engine, until }) => [engine, until])).toEqual([
     [undefined, undefined],
@@ -66,9 +66,9 @@ test('an offer to accept another break lists the kept losses, which it ends too'
 });
 
 const backups = lostFor(4).map((day, at) => {
-  const time = new Date(at * DAY);
+  const time = new Date(at * DAY_MS);
   return aManifest({
-    key: keyOf(at),
+    key: dayKey(at),
     raft: { index: at, term: 1 },
     started: time,
     finished: time,
@@ -77,34 +77,38 @@ const backups = lostFor(4).map((day, at) => {
 });
 
 test('latest is not refused, also on a machine that does not have the setting', () => {
-  const { doubts, breaks } = judge({ ...EMPTY_PAST, backups }, { now: new Date(5 * DAY) });
-  expect([doubts, breaks.map(({ lastGood }) => lastGood)]).toEqual([[], [keyOf(1)]]);
+  const { doubts, breaks } = evaluateLatest({ ...EMPTY_PAST, backups }, { now: new Date(5 * DAY_MS) });
+  expect([doubts, breaks.map(({ lastGood }) => lastGood)]).toEqual([[], [dayKey(1)]]);
 });
 
 test.each([
   ['stored in the backups', undefined, [1, 2, 5]],
-  ['set for the copy', DAY, [2, 5]],
+  ['set for the copy', DAY_MS, [2, 5]],
 ])('a copy keeps the last good backup for the period that is %s', (_what, keepLostFor, days) => {
   const lists = { source: backups, copy: [], past: EMPTY_PAST, latest: backups.at(-1) };
-  const wanted = wantedInCopy(lists, { maxCount: 1, keepLostFor, abandonedAfter: DAY }, new Date(5 * DAY));
-  expect(wanted.map(({ key }) => key)).toEqual(days.map(keyOf));
+  const wanted = wantedInCopy(
+    lists,
+    { maxCount: 1, keepLostFor, abandonedAfter: DAY_MS },
+    new Date(5 * DAY_MS),
+  );
+  expect(wanted.map(({ key }) => key)).toEqual(days.map(dayKey));
 });
 
 test.each(['a/', 'z/'])(
   'a mark that a copy has got from the prefix %s dates its loss as it does there',
   (prefix) => {
-    const refilled = backups.map((each) => ({ ...each, contents: contentsOf(BOTH) }));
+    const refilled = backups.map((each) => ({ ...each, contents: contentsWith(BOTH) }));
     const engine = { id: 'branch', hasVanished: false };
     const found = {
       kind: 'EntriesLost',
-      firstBad: prefix + keyOf(2),
+      firstBad: prefix + dayKey(2),
       keepsAll: false,
       engine,
       isOfLasting: true,
     } as const;
-    const history = { ...EMPTY_PAST, backups: refilled, marks: [{ key: keyOf(1), breaks: [found] }] };
-    expect(judge(history, { now: new Date(6 * DAY) }).breaks).toMatchObject([
-      { kept: { until: new Date(7 * DAY) } },
+    const history = { ...EMPTY_PAST, backups: refilled, marks: [{ key: dayKey(1), breaks: [found] }] };
+    expect(evaluateLatest(history, { now: new Date(6 * DAY_MS) }).breaks).toMatchObject([
+      { kept: { until: new Date(7 * DAY_MS) } },
     ]);
   },
 );

@@ -3,7 +3,7 @@
  * backup for a period. Each backup stores the setting in its manifest, so a restore or a copy on another machine comes
  * to the same result as the backup did.
  */
-import { isOrdinary, type ListedBackup } from './backup.ts';
+import { canBeLatest, type ListedBackup } from './backup.ts';
 import type { Break } from './history.ts';
 
 /**
@@ -11,9 +11,9 @@ import type { Break } from './history.ts';
  * undefined if that backup has no such setting, so that losses raise an alarm.
  */
 export function keepLostForAt(lineage: readonly ListedBackup[], newest: ListedBackup): number | undefined {
-  const last = isOrdinary(newest)
+  const last = canBeLatest(newest)
     ? newest
-    : lineage.findLast((backup) => isOrdinary(backup) && backup.key < newest.key);
+    : lineage.findLast((backup) => canBeLatest(backup) && backup.key < newest.key);
   return last?.keepLostSeconds === undefined ? undefined : last.keepLostSeconds * 1_000;
 }
 

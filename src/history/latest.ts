@@ -1,5 +1,5 @@
 /** Picks the latest backup by dates and Raft positions. verdict.ts decides whether that backup can be trusted. */
-import { SKEW, countSurpassing } from './order.ts';
+import { CLOCK_SKEW_MS, countSurpassing } from './order.ts';
 import { ADOPTED } from '../archive/manifest.ts';
 import type { ListedBackup } from './backup.ts';
 import { words, type Words } from '../base/words.ts';
@@ -7,7 +7,7 @@ import { nameToRestore } from '../archive/backup-names.ts';
 
 /** Whether a time is further in the future than clock skew explains. */
 export function isFuture(time: Date, now: Date): boolean {
-  return time.getTime() > now.getTime() + SKEW;
+  return time.getTime() > now.getTime() + CLOCK_SKEW_MS;
 }
 
 /** The options that narrow the search for the latest backup. */
@@ -81,7 +81,7 @@ export function findMisdated(
 ): ListedBackup | undefined {
   const { stored, finished } = latest;
   // In a copy of the bucket, the store's times are those of the copying, and say nothing about the order.
-  if (stored === undefined || stored.getTime() > finished.getTime() + SKEW) return undefined;
+  if (stored === undefined || stored.getTime() > finished.getTime() + CLOCK_SKEW_MS) return undefined;
   return backups.findLast(
     ({ stored: time = stored, ...other }) =>
       other.kind !== 'pre-restore' &&

@@ -3,7 +3,7 @@ import { aManifest } from '../archive/testing/manifest.ts';
 import type { ListedBackup } from './backup.ts';
 import { findBreaks } from './breaks.ts';
 import { inOrder } from './order.ts';
-import { historyOf } from './testing/past.ts';
+import { historyWithMarks } from './testing/past.ts';
 
 const at = (hour: number): Date => new Date(Date.UTC(2027, 0, 4, hour));
 
@@ -17,7 +17,7 @@ function backup(server: string, index: number, dated: number, stored = dated): L
 const ahead = backup('old', 40, 20, 10);
 
 function breaksAt(newest: ListedBackup, others: readonly ListedBackup[], accepted?: string): string[] {
-  return findBreaks(historyOf([...others, newest]), newest, { accepted }).map(({ kind }) => kind);
+  return findBreaks(historyWithMarks([...others, newest]), newest, { accepted }).map(({ kind }) => kind);
 }
 
 test('a backup of rebuilt servers can be accepted after one from a clock that was ahead', () => {

@@ -3,7 +3,7 @@
  * wrong about that.
  */
 import { byKey } from '../base/paths.ts';
-import { acceptedName, backupName, isAccepted, type AcceptedIn } from './acceptance.ts';
+import { acceptedName, backupName, isAccepted, type AcceptanceContext } from './acceptance.ts';
 import { isOtherLog } from './raft-log.ts';
 import { parseObjectKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
@@ -26,7 +26,7 @@ export function inOrder<T extends BackupManifest>(manifests: readonly T[], modif
       return isOtherLog(backup, other) || backup.raft.index >= other.raft.index;
     return (
       backup.raft.index > other.raft.index &&
-      isFirstHand(other.finished, stored(other)) &&
+      isOriginalUpload(other.finished, stored(other)) &&
       !isOtherLog(backup, other)
     );
   };
@@ -43,7 +43,7 @@ export function inOrder<T extends BackupManifest>(manifests: readonly T[], modif
     history.splice(at, 0, next);
     // The search above stops at a backup that was moved to this bucket, whose store time says nothing about the order.
     // A backup whose clock was behind may stand before the moved one, and still belongs after `next`.
-    if (lastStored > stored(next).getTime() && isFirstHand(next.finished, stored(next)))
+    if (lastStored > stored(next).getTime() && isOriginalUpload(next.finished, stored(next)))
       history = movedAfter(history, at, (backup) => isLater(backup, next));
     lastStored = Math.max(lastStored, stored(next).getTime());
   }
@@ -59,22 +59,25 @@ function movedAfter<T>(items: readonly T[], at: number, matches: (item: T) => bo
 }
 
 /** Whether a store's time is that of the original upload. After a move of the bucket, it is the time of the move. */
-export function isFirstHand(finished: Date, stored: Date): boolean {
-  return stored.getTime() <= finished.getTime() + SKEW;
+export function isOriginalUpload(finished: Date, stored: Date): boolean {
+  return stored.getTime() <= finished.getTime() + CLOCK_SKEW_MS;
 }
 
 /**
  * Whether a backup is dated after the store received it. Only a wrong clock explains that, not a move of the bucket.
  */
 function isAhead(started: Date, stored: Date): boolean {
-  return started.getTime() > stored.getTime() + SKEW;
+  return started.getTime() > stored.getTime() + CLOCK_SKEW_MS;
 }
 
 /** The amount by which correctly set clocks may differ. */
-export const SKEW = 10 * 60_000;
+export const CLOCK_SKEW_MS = 10 * 60_000;
 
 /** Combines an accepted key with the facts that it is checked against. `history` has its oldest backup first. */
-export function acceptanceIn(history: readonly BackupManifest[], accepted: string | undefined): AcceptedIn {
+export function acceptanceContext(
+  history: readonly BackupManifest[],
+  accepted: string | undefined,
+): AcceptanceContext {
   const clusterIds = [...new Set(history.map(({ cluster }) => cluster.id))];
   return { accepted, newest: history.at(-1)?.key ?? '', clusterIds };
 }
@@ -90,9 +93,9 @@ export function sinceAccepted<T extends BackupManifest>(
 ): readonly T[] {
   const at = history.findIndex(({ key }) => backupName(key) === backupName(accepted));
   if (at >= 0) return dropMisdatedOfOtherClusters(history.slice(at), accepted, modified);
-  const acceptance = acceptanceIn(history, accepted);
+  const acceptance = acceptanceContext(history, accepted);
   // A clock that was behind gives a later backup an earlier key, so the store's time must be early enough too.
-  const limit = (parseObjectKey(accepted)?.time.getTime() ?? Infinity) + SKEW;
+  const limit = (parseObjectKey(accepted)?.time.getTime() ?? Infinity) + CLOCK_SKEW_MS;
   const isCovered = ({ key, finished }: BackupManifest): boolean =>
     isAccepted(key, acceptance) && (modified?.get(key) ?? finished).getTime() <= limit;
   const remaining = history.slice(history.findIndex((backup) => !isCovered(backup)));

@@ -4,8 +4,8 @@ import { objectKey, type BackupKind } from '../archive/keys.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
 import type { ListedBackup } from './backup.ts';
 import type { Restore } from './history.ts';
-import { historyOf } from './testing/past.ts';
-import { judge } from './verdict.ts';
+import { historyWithMarks } from './testing/past.ts';
+import { evaluateLatest } from './verdict.ts';
 
 const NOW = new Date('2026-12-18T03:00:00Z');
 const LOCATION = { pathPrefix: '', namespace: 'security', cluster: 'prod' };
@@ -92,7 +92,7 @@ test(
       for (let step = 0; step < 12; step++) {
         life[random.pick(['backUp', 'backUp', 'rebuild', 'rebuild', 'accept', 'restore'] as const)]();
         const { backups, restores, origin, accepted } = life;
-        const { latest, doubts, predecessors } = judge(historyOf(backups, { restores }), {
+        const { latest, doubts, predecessors } = evaluateLatest(historyWithMarks(backups, { restores }), {
           now: NOW,
           origin,
           accepted,

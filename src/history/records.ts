@@ -73,7 +73,7 @@ export type Started = z.output<typeof startedSchema>;
 export type Ended = z.output<typeof endedSchema>;
 
 /** A record or mark that a listing shows. Its `content` is undefined if the object cannot be read. */
-export interface Stored<Content> {
+export interface StoredRecord<Content> {
   readonly key: string;
   readonly received: Date;
   readonly content: Content | undefined;
@@ -83,10 +83,10 @@ export interface Stored<Content> {
  * Combines the two records of a restore. Returns undefined if they show that the restore has changed nothing.
  * @param named the time in the names of the records, which is used if their content cannot be read
  */
-export function restoreIn(
+export function restoreFromRecords(
   named: Date,
-  started: Stored<Started>,
-  ended: Stored<Ended> | undefined,
+  started: StoredRecord<Started>,
+  ended: StoredRecord<Ended> | undefined,
 ): Restore | undefined {
   const { time: begun = named, ...rest } = started.content ?? {};
   const restore = { ...rest, record: started.key, time: begun, received: started.received };

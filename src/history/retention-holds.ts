@@ -4,20 +4,20 @@
  */
 import type { ReportedLoss } from '../api/losses.ts';
 import { backupName, isAccepted } from './acceptance.ts';
-import { isOfOperator, isOrdinary, type ListedBackup } from './backup.ts';
+import { hasOperatorOrigin, canBeLatest, type ListedBackup } from './backup.ts';
 import { byScope, openRestores, restoredKey, type Break, type History } from './history.ts';
 import { findBreaks } from './breaks.ts';
 import { MAX_OTHER_SERVERS } from './clones.ts';
-import type { Line, Viewpoint } from './line.ts';
+import type { Lineage, CallerContext } from './lineage.ts';
 import { isAlarm } from './kept-losses.ts';
 import { listLosses } from './losses.ts';
-import type { Rule, Assessment } from './retention-reasons.ts';
+import type { KeepRule, AssessedBackup } from './retention-reasons.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import { manifestKey } from '../archive/keys.ts';
-import { acceptanceIn, isFirstHand } from './order.ts';
+import { acceptanceContext, isOriginalUpload } from './order.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { sharesNoMember } from './raft-log.ts';
-import { serverOf, isFromElsewhere } from './addresses.ts';
+import { sourceUrl, isFromElsewhere } from './addresses.ts';
 
 /**
  * The report that retention keeps more than its limits allow. It names the first open break, or else missing snapshots.
@@ -41,7 +41,7 @@ export interface Hold {
 export function holdingBreaks(
   history: History,
   newest: ListedBackup,
-  context: Viewpoint,
+  context: CallerContext,
   doubtful: ReadonlySet<string>,
 ): Break[] {
   const trusted = {
@@ -61,7 +61,7 @@ export function holdingBreaks(
  * all breaks, because an acceptance also ends those that `keepLostFor` covers.
  * @param further other losses that an acceptance gives up
  */
-export function holdOf(
+export function holdForBreaks(
   breaks: readonly Break[],
   newest: ListedBackup,
   further: readonly ReportedLoss[] = [],
@@ -113,7 +113,7 @@ export function rulesOfRestores(
   history: History,
   good: ListedBackup | undefined,
   among: readonly { readonly key: string }[],
-): Rule[] {
+): KeepRule[] {
   const open = openRestores(history, good);
   const keys = new Set(open.map((restore) => restoredKey(among, restore)));
   return [
@@ -134,14 +134,14 @@ export function rulesOfRestores(
  */
 export function rulesOfDecisions(
   history: History,
-  lineage: Line,
+  lineage: Lineage,
   unwanted: ReadonlySet<string>,
   isThinned: boolean,
-): Rule[] {
+): KeepRule[] {
   const { backups, compared, accepted = '' } = lineage;
   const witness = findBackupShowingOrigin(history, lineage, unwanted);
   const oldest =
-    backups.find((backup) => isOrdinary(backup) && (backup.key === witness || !unwanted.has(backup.key)))
+    backups.find((backup) => canBeLatest(backup) && (backup.key === witness || !unwanted.has(backup.key)))
       ?.key ?? '';
   const start = backups.length - compared.length;
   const first = backups[start]?.key ?? '';
@@ -178,13 +178,14 @@ export function rulesOfDecisions(
  */
 function findBackupShowingOrigin(
   { backups }: History,
-  lineage: Line,
+  lineage: Lineage,
   unwanted: ReadonlySet<string>,
 ): string | undefined {
-  const eligible = lineage.backups.filter(isOrdinary);
+  const eligible = lineage.backups.filter(canBeLatest);
   const [origins, newest] = [new Set(lineage.backups.map(({ origin }) => origin)), eligible.at(-1)];
   const others = backups.filter(
-    (backup) => isOrdinary(backup) && !origins.has(backup.origin) && backup.cluster.id === newest?.cluster.id,
+    (backup) =>
+      canBeLatest(backup) && !origins.has(backup.origin) && backup.cluster.id === newest?.cluster.id,
   );
   const [end = ''] = [...new Map(others.map(({ origin, key }) => [origin, key])).values()].sort();
   const before = eligible.filter(({ origin, key }) => origin === newest?.origin && key < end);
@@ -220,14 +221,14 @@ const isAbandoned = ({ modified }: Leftover, { now, abandonedAfter }: Grace): bo
  */
 export function expectedBackups(
   leftovers: readonly Leftover[],
-  { backups, accepted }: Line,
+  { backups, accepted }: Lineage,
   grace: Grace,
 ): ListedBackup[] {
-  const acceptance = acceptanceIn(backups, accepted);
+  const acceptance = acceptanceContext(backups, accepted);
   return leftovers.flatMap((leftover) => {
     const { manifest, modified } = leftover;
     if (manifest === undefined || isAccepted(manifest.key, acceptance)) return [];
-    return isFirstHand(manifest.finished, modified) || isAbandoned(leftover, grace) ? manifest : [];
+    return isOriginalUpload(manifest.finished, modified) || isAbandoned(leftover, grace) ? manifest : [];
   });
 }
 
@@ -240,9 +241,9 @@ export function assessLeftovers(
   leftovers: readonly Leftover[],
   missing: readonly string[],
   grace: Grace,
-): Assessment[] {
+): AssessedBackup[] {
   const evidence = new Set(missing.map(manifestKey));
-  return leftovers.map((leftover): Assessment => {
+  return leftovers.map((leftover): AssessedBackup => {
     const { key } = leftover;
     if (evidence.has(key)) return { key, reasons: ['SnapshotMissing'] };
     return isAbandoned(leftover, grace)
@@ -255,7 +256,7 @@ export function assessLeftovers(
  * Returns the hold for missing snapshots, or undefined if none is missing. The hold ends when the snapshots are back,
  * or when a later backup is accepted.
  */
-export function holdOfMissing(
+export function holdForMissingSnapshots(
   missing: readonly string[],
   { key }: ListedBackup,
   further: readonly ReportedLoss[],
@@ -294,8 +295,8 @@ export function lastOfOtherServers(
   verified: BackupManifest,
   { addresses = [], accepted }: Run,
 ): Set<string> {
-  const server = serverOf(verified);
-  if (isOfOperator(verified) || server === undefined) return new Set();
+  const server = sourceUrl(verified);
+  if (hasOperatorOrigin(verified) || server === undefined) return new Set();
   const own = [server, ...addresses];
   const others = history.filter(
     (backup) =>
@@ -303,8 +304,8 @@ export function lastOfOtherServers(
       backup.cluster.id === verified.cluster.id &&
       isFromElsewhere(backup, own),
   );
-  const acceptance = acceptanceIn(history, accepted);
-  const last = [...new Map(others.map((backup) => [serverOf(backup), backup.key])).values()].sort();
+  const acceptance = acceptanceContext(history, accepted);
+  const last = [...new Map(others.map((backup) => [sourceUrl(backup), backup.key])).values()].sort();
   return new Set(last.slice(-MAX_OTHER_SERVERS).filter((key) => !isAccepted(key, acceptance)));
 }
 
@@ -321,6 +322,6 @@ export function isFirstOfNewServers(
   return (
     before !== undefined &&
     sharesNoMember(before, verified) &&
-    !isAccepted(before.key, acceptanceIn(history, accepted))
+    !isAccepted(before.key, acceptanceContext(history, accepted))
   );
 }

@@ -5,7 +5,7 @@ import { formatDuration, parseDuration } from '../base/units.ts';
 import { parseObjectKey, type BackupKind } from '../archive/keys.ts';
 import type { ListedBackup } from './backup.ts';
 import type { Calendar } from './retention-calendar.ts';
-import type { Assessment } from './retention-reasons.ts';
+import type { AssessedBackup } from './retention-reasons.ts';
 import { countLeading, countSurpassing, surpasses } from './order.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { isLegacy } from './earlier-releases.ts';
@@ -33,7 +33,7 @@ export interface Limits {
 }
 
 /** Parses the limits in a `retention` block. An invalid block gives no limits, so that nothing is deleted. */
-export function limitsOf(retention: RetentionSpec): Limits {
+export function parseLimits(retention: RetentionSpec): Limits {
   if (retentionProblem(retention) !== undefined) return {};
   const { maxAge, minAge, keepLostFor = '0s', ...others } = retention;
   const period = parseDuration(keepLostFor, 'retention.keepLostFor');
@@ -68,7 +68,7 @@ export function findAgeInMonths(
 }
 
 /** A backup that the limits apply to. An archived or damaged backup has no `manifest` here. */
-export interface Candidate {
+export interface LimitedBackup {
   readonly key: string;
   readonly kind: BackupKind;
   readonly started: Date;
@@ -104,21 +104,25 @@ export function isCalendarOnly({ maxCount, maxAge, keep }: Limits): boolean {
  * Applies the limits to each kind of backup separately, so that many upgrades do not displace scheduled backups, nor
  * the reverse.
  */
-export function applyLimits(candidates: readonly Candidate[], limits: Limits, now: Date): Assessment[] {
+export function applyLimits(
+  candidates: readonly LimitedBackup[],
+  limits: Limits,
+  now: Date,
+): AssessedBackup[] {
   if (!hasLimit(limits)) return candidates.map(({ key }) => ({ key, reasons: ['NoLimit'] }));
   const groups = Map.groupBy(candidates, limitGroup);
   const lastStart = candidates.reduce((last, { started }) => Math.max(last, started.getTime()), 0);
   return [...groups.values()].flatMap((group) => assessGroup(group, lastStart, limits, now));
 }
 
-function limitGroup({ kind, mayBeOnlyCopy, manifest }: Candidate): string {
+function limitGroup({ kind, mayBeOnlyCopy, manifest }: LimitedBackup): string {
   if (manifest?.isTest === true) return 'test';
   if (mayBeOnlyCopy) return 'only-copy';
   return kind === 'manual' ? 'scheduled' : kind;
 }
 
 /** Returns the assessment of a backup that no other one displaces. Backups of other groups may still be newer. */
-function keptAsNewest({ key, started }: Candidate, lastStart: number): Assessment {
+function keptAsNewest({ key, started }: LimitedBackup, lastStart: number): AssessedBackup {
   const details = { Newest: ', apart from those that cannot replace it' };
   return { key, reasons: ['Newest'], ...(started.getTime() < lastStart && { details }) };
 }
@@ -128,11 +132,11 @@ function keptAsNewest({ key, started }: Candidate, lastStart: number): Assessmen
  * @param lastStart when the newest backup of all groups started, in milliseconds since 1970
  */
 function assessGroup(
-  group: readonly Candidate[],
+  group: readonly LimitedBackup[],
   lastStart: number,
   limits: Limits,
   now: Date,
-): Assessment[] {
+): AssessedBackup[] {
   const counts = countDisplacing(group);
   const newest = group.filter((candidate) => counts.get(candidate) === 0);
   return group.map((candidate) => {
@@ -153,7 +157,7 @@ function assessGroup(
  * @param count how many backups displace it
  */
 function exceededLimit(
-  { kind, started, mayBeOnlyCopy }: Candidate,
+  { kind, started, mayBeOnlyCopy }: LimitedBackup,
   count: number,
   { maxCount = 0, maxAge = 0 }: Limits,
   now: Date,
@@ -170,13 +174,13 @@ function exceededLimit(
  * Whether one backup counts as newer than another for the limits. Archived and damaged backups are compared by their
  * start times alone. They cannot be checked, so they displace no readable backup.
  */
-function displaces(candidate: Candidate, other: Candidate): boolean {
+function displaces(candidate: LimitedBackup, other: LimitedBackup): boolean {
   if (other.manifest === undefined) return candidate.started > other.started;
   return candidate.manifest !== undefined && surpasses(candidate.manifest, other.manifest);
 }
 
 /** Counts for each backup how many others displace it. See {@link displaces}. */
-function countDisplacing(group: readonly Candidate[]): Map<Candidate, number> {
+function countDisplacing(group: readonly LimitedBackup[]): Map<LimitedBackup, number> {
   const surpassing = countSurpassing(group.flatMap(({ manifest }) => manifest ?? []));
   const starts = group.map(({ started }) => started.getTime()).sort((a, b) => b - a);
   return new Map(
@@ -197,7 +201,7 @@ export interface Timed {
 }
 
 /** The facts that decide whether the limits apply to a backup. */
-export interface Scope {
+export interface LimitScope {
   readonly verified: BackupManifest;
   /** The backups with the origin of the verified backup, oldest first, up to and including that backup. */
   readonly history: readonly BackupManifest[];
@@ -207,21 +211,21 @@ export interface Scope {
   readonly damaged?: ReadonlySet<string>;
 }
 
-type Found = Omit<Candidate, 'mayBeOnlyCopy'>;
+type Found = Omit<LimitedBackup, 'mayBeOnlyCopy'>;
 
 /**
  * Separates the backups that the limits apply to from those that are exempt. The limits apply to the verified backup,
  * and to older backups with its cluster ID and origin.
  */
-export function splitByScope(scope: Scope): {
-  readonly candidates: Candidate[];
-  readonly exempt: Assessment[];
+export function splitByScope(scope: LimitScope): {
+  readonly candidates: LimitedBackup[];
+  readonly exempt: AssessedBackup[];
   /** The backups of the cluster in the order in which they were made, even where their dates disagree. */
   readonly timeline: Timed[];
 } {
   const { verified, history, manifests, archived } = scope;
   const candidates: Found[] = [];
-  const exempt: Assessment[] = [];
+  const exempt: AssessedBackup[] = [];
   const older = new Set(history.filter(({ started }) => started <= verified.started).map(({ key }) => key));
   for (const manifest of manifests) {
     const { key } = manifest;
@@ -246,7 +250,7 @@ export function splitByScope(scope: Scope): {
  * Prepares a backup for the limits. A damaged backup loses its manifest here, so it is treated like an archived one: it
  * is compared by its date, and displaces no readable backup.
  */
-function toLimitedBackup(manifest: ListedBackup, { damaged }: Scope): Found {
+function toLimitedBackup(manifest: ListedBackup, { damaged }: LimitScope): Found {
   const { key, kind, started } = manifest;
   return { key, kind, started, ...(damaged?.has(key) !== true && { manifest }) };
 }
@@ -255,7 +259,7 @@ function toLimitedBackup(manifest: ListedBackup, { damaged }: Scope): Found {
  * Returns the cluster's backups in the order in which they were made. Archived ones are placed by the time in their
  * keys.
  */
-function buildTimeline(candidates: readonly Found[], scope: Scope): Timed[] {
+function buildTimeline(candidates: readonly Found[], scope: LimitScope): Timed[] {
   const timeline: Timed[] = scope.history.filter((backup) => findExemption(backup, scope) === undefined);
   const archived = candidates.filter(
     ({ key, manifest }) => manifest === undefined && !scope.damaged?.has(key),
@@ -273,7 +277,7 @@ function buildTimeline(candidates: readonly Found[], scope: Scope): Timed[] {
  * other backup has: records can be missing, and data can be written between two restores. So each counts as the only
  * copy, except those of 0.1.0, which keep the limit that they were made under.
  */
-function markOnlyCopy(found: Found): Candidate {
+function markOnlyCopy(found: Found): LimitedBackup {
   const { kind, manifest } = found;
   return {
     ...found,
@@ -290,8 +294,8 @@ const ADVICE = '. Delete it manually if it is no longer needed';
  */
 function findExemption(
   { key, cluster, origin }: BackupManifest,
-  { verified, failedChecks }: Scope,
-): Assessment | undefined {
+  { verified, failedChecks }: LimitScope,
+): AssessedBackup | undefined {
   if (cluster.id !== verified.cluster.id)
     return { key, reasons: ['OtherCluster'], details: { OtherCluster: ` (${cluster.id})${ADVICE}` } };
   if (origin !== verified.origin) return { key, reasons: ['OtherOrigin'], details: { OtherOrigin: ADVICE } };

@@ -1,15 +1,15 @@
 import { expect, test } from '@jest/globals';
-import { contentsOf, type Day, run, times } from './testing/days.ts';
+import { contentsWith, type Day, run, repeatDay } from './testing/days.ts';
 
-const production: Day = { origin: 'production', contents: contentsOf('a:9') };
-const clone: Day = { origin: 'staging', contents: contentsOf('a:9 b:9') };
+const production: Day = { origin: 'production', contents: contentsWith('a:9') };
+const clone: Day = { origin: 'staging', contents: contentsWith('a:9 b:9') };
 
 test('retention keeps one backup from before the last of a clone, so that no later run takes the clone for a predecessor', () => {
-  const { kept, held } = run([production, clone, production, clone, ...times(5, production)]);
+  const { kept, held } = run([production, clone, production, clone, ...repeatDay(5, production)]);
   expect(held).toBeUndefined();
   expect(kept).toEqual([1, 2, 3, 7, 8]);
 });
 
 test('an origin that has succeeded another keeps nothing for it', () => {
-  expect(run([{ ...production, origin: 'old' }, ...times(4, production)]).kept).toEqual([0, 3, 4]);
+  expect(run([{ ...production, origin: 'old' }, ...repeatDay(4, production)]).kept).toEqual([0, 3, 4]);
 });

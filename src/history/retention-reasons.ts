@@ -46,7 +46,7 @@ const KEEP_REASONS = {
 export type KeepReason = keyof typeof KEEP_REASONS;
 
 /** A reason to keep backups, with a function that says whether it applies to the backup with a given key. */
-export type Rule = readonly [KeepReason, (key: string) => boolean];
+export type KeepRule = readonly [KeepReason, (key: string) => boolean];
 
 /** For each length of period, the reason that keeps the first backup of such a period. */
 export const PERIOD_REASONS = {
@@ -58,7 +58,7 @@ export const PERIOD_REASONS = {
 } as const satisfies Record<Period, KeepReason>;
 
 /** A backup, or a manifest without its snapshot, with all reasons to keep it. It is deleted if there is no reason. */
-export interface Assessment {
+export interface AssessedBackup {
   readonly key: string;
   readonly reasons: readonly KeepReason[];
   /** For each reason, the words that follow its text, such as the name of a period. */
@@ -70,7 +70,7 @@ export interface Assessment {
 }
 
 /** Explains to people why a backup is kept or deleted: the limit that it exceeds, and the first reason to keep it. */
-export function explain({ reasons: [first], details = {}, exceeds }: Assessment): string {
+export function explainAssessment({ reasons: [first], details = {}, exceeds }: AssessedBackup): string {
   const kept = first && KEEP_REASONS[first] + (details[first] ?? '');
   return [exceeds, kept].filter(Boolean).join(', but ');
 }
@@ -78,12 +78,12 @@ export function explain({ reasons: [first], details = {}, exceeds }: Assessment)
 const OF_PERIODS: ReadonlySet<KeepReason> = new Set(Object.values(PERIOD_REASONS));
 
 /** Returns the names of the periods that a backup is the first of, longest first. */
-export function periodsOf({ details = {} }: Assessment): string[] {
+export function periodNames({ details = {} }: AssessedBackup): string[] {
   return [...OF_PERIODS].reverse().flatMap((reason) => details[reason]?.trim() ?? []);
 }
 
 /** Returns short labels for all reasons of a kept backup, for a table: `within limits`, `first of 2026 and 2026-01`. */
-export function labelsOf(kept: {
+export function reasonLabels(kept: {
   readonly key: string;
   readonly reasons: readonly KeepReason[];
   readonly periods?: readonly string[];

@@ -3,9 +3,9 @@ import { objectKey } from '../archive/keys.ts';
 import { wantedInCopy, type RetentionPlan } from './retention.ts';
 import { firstOfPeriods } from './retention-calendar.ts';
 import { EMPTY_PAST } from './history.ts';
-import { limitsOf, type Limits } from './retention-limits.ts';
+import { parseLimits, type Limits } from './retention-limits.ts';
 import { shortId } from '../archive/short-id.ts';
-import { contentsOf, DAY } from './testing/days.ts';
+import { contentsWith, DAY_MS } from './testing/days.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
 import { planWithMarks, type MarkedBackup, type GivenBackups } from './testing/past.ts';
 
@@ -31,7 +31,7 @@ function plan(
   const { modified = new Map(manifests.map(({ key, finished }) => [key, finished])) } = more;
   const now = new Date(Math.min(verified.finished.getTime(), modified.get(verified.key)?.getTime() ?? 0));
   const stored = { verified, manifests, modified, withoutObject: [], ...more };
-  return planWithMarks(stored, { ...limits, abandonedAfter: DAY }, now);
+  return planWithMarks(stored, { ...limits, abandonedAfter: DAY_MS }, now);
 }
 
 /** The positions of the backups that are kept. */
@@ -66,7 +66,7 @@ describe('the calendar in keep', () => {
     ['drops the oldest period', { keep: { monthly: 2 } }, [2, 4, 6]],
     ['lets one backup fill several periods', { keep: { yearly: 1, monthly: 3, daily: 1 } }, [0, 2, 4, 6]],
     ['adds to maxCount', { maxCount: 2, keep: { yearly: 1 } }, [0, 5, 6]],
-    ['adds to maxAge', { maxAge: 1.5 * DAY, keep: { yearly: 1 } }, [0, 5, 6]],
+    ['adds to maxAge', { maxAge: 1.5 * DAY_MS, keep: { yearly: 1 } }, [0, 5, 6]],
     ['leaves maxCount 0 its meaning', { maxCount: 0, keep: { yearly: 1 } }, [0, 1, 2, 3, 4, 5, 6]],
   ])('RET-4: %s', (_what, limits, expected) => {
     expect(kept(MONTHS, limits)).toEqual(expected);
@@ -128,7 +128,7 @@ describe('a clock that jumps by a year', () => {
   test('ages no backup for minAge if it jumps ahead', () => {
     const backups = made('2026-06-01', '2026-06-02', '2027-06-03');
     const times = storedAt(backups, '', '', '2026-06-03');
-    expect(kept(backups, { maxCount: 1, minAge: 1.5 * DAY }, times)).toEqual([1, 2]);
+    expect(kept(backups, { maxCount: 1, minAge: 1.5 * DAY_MS }, times)).toEqual([1, 2]);
   });
 
   test("loses no period if it is the store's, as after a move of the bucket", () => {
@@ -141,9 +141,11 @@ test("RET-5: minAge counts by the store's clock, also for backups from before an
   const upgrades = made(
     ...['01', '02', '03', '04', '05'].map((day) => [`2026-06-${day}`, { kind: 'pre-upgrade' }] as const),
   );
-  expect(kept(upgrades, { maxCount: 1, minAge: 3.5 * DAY })).toEqual([1, 2, 3, 4]);
-  expect(kept(MONTHS, { maxCount: 1, minAge: 1.5 * DAY }, storedAt(MONTHS, '2026-06-10'))).toEqual([0, 5, 6]);
-  expect(kept(MONTHS, { minAge: DAY })).toHaveLength(7);
+  expect(kept(upgrades, { maxCount: 1, minAge: 3.5 * DAY_MS })).toEqual([1, 2, 3, 4]);
+  expect(kept(MONTHS, { maxCount: 1, minAge: 1.5 * DAY_MS }, storedAt(MONTHS, '2026-06-10'))).toEqual([
+    0, 5, 6,
+  ]);
+  expect(kept(MONTHS, { minAge: DAY_MS })).toHaveLength(7);
 });
 
 test('a backup that claims an earlier time, also for its storing, takes no period from one that arrived first', () => {
@@ -200,7 +202,7 @@ describe('a pin', () => {
 describe('in a thinned history', () => {
   const limits = { keep: { monthly: 12 } };
   const has = (engines: string, entries?: number): Partial<MarkedBackup> => ({
-    contents: { ...contentsOf(engines), ...(entries && { entries }) },
+    contents: { ...contentsWith(engines), ...(entries && { entries }) },
   });
 
   /** Prunes after each backup, and returns the last plan and the positions that are left. */
@@ -263,7 +265,7 @@ test('a copy wants only what it lacks and would keep', () => {
   const lists = { source: MONTHS.slice(1), copy: MONTHS.slice(0, 1), latest: MONTHS[6], ...storedAt(MONTHS) };
   const wanted = wantedInCopy(
     { ...lists, past: EMPTY_PAST },
-    { keep: { monthly: 3 }, abandonedAfter: DAY },
+    { keep: { monthly: 3 }, abandonedAfter: DAY_MS },
     new Date('2026-06-11'),
   );
   expect(wanted.map(({ key }) => key)).toEqual([2, 4, 6].map(keyAt));
@@ -279,6 +281,6 @@ test.each([
   'at noon, with backups since %s, %j keeps %j: ten times an ambiguous maxAge means months',
   (first, block, positions) => {
     const backups = made(...[first, '10:00', '11:30', '12:00'].map((time) => `2026-06-09T${time}Z`));
-    expect(kept(backups, limitsOf(block))).toEqual(positions);
+    expect(kept(backups, parseLimits(block))).toEqual(positions);
   },
 );

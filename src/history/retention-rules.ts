@@ -1,10 +1,10 @@
 /** Applies the settings that keep backups in addition to the limits: `pinned`, the calendar `keep`, and `minAge`. */
 import { formatDuration } from '../base/units.ts';
 import { backupName } from './acceptance.ts';
-import { SKEW, type StoredTimes } from './order.ts';
+import { CLOCK_SKEW_MS, type StoredTimes } from './order.ts';
 import { firstOfPeriods, type Dated } from './retention-calendar.ts';
 import type { Limits, Timed } from './retention-limits.ts';
-import { PERIOD_REASONS, type Assessment, type KeepReason } from './retention-reasons.ts';
+import { PERIOD_REASONS, type AssessedBackup, type KeepReason } from './retention-reasons.ts';
 import { isShortId, shortId } from '../archive/short-id.ts';
 
 /** The backups of one cluster, with the store's times for them and the current time. */
@@ -38,10 +38,10 @@ export function unmatchedPins(pinned: readonly string[], keys: readonly string[]
  * Adds the reasons from `pinned`, `keep` and `minAge`. These settings never cause a deletion here; they only keep more.
  */
 export function applyRules(
-  assessed: readonly Assessment[],
+  assessed: readonly AssessedBackup[],
   limits: Limits,
   timeline: Timeline,
-): Assessment[] {
+): AssessedBackup[] {
   const { pinned = [], minAge = 0 } = limits;
   const periods = periodsByKey(limits, timeline);
   const started = new Map(timeline.backups.map((backup) => [backup.key, backup.started]));
@@ -96,6 +96,6 @@ function periodsByKey({ keep }: Limits, timeline: Timeline): Map<string, Map<Kee
 /** Returns when a backup started, or the store's time if the store's clock contradicts the backup's own dates. */
 function timeByStore({ key, started, finished }: Timed, { modified }: Timeline): number {
   const stored = (modified?.get(key) ?? started).getTime();
-  const isLate = stored > finished.getTime() + SKEW;
-  return isLate || stored < started.getTime() - SKEW ? stored : started.getTime();
+  const isLate = stored > finished.getTime() + CLOCK_SKEW_MS;
+  return isLate || stored < started.getTime() - CLOCK_SKEW_MS ? stored : started.getTime();
 }

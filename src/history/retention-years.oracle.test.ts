@@ -3,11 +3,11 @@ import { PERIODS, type Period } from '../api/retention.ts';
 import { forAll, oracleTimeout } from '../base/testing/oracle.ts';
 import type { RetentionPlan } from './retention.ts';
 import type { Calendar } from './retention-calendar.ts';
-import { DAY } from './testing/days.ts';
-import { HOUR, Years, type Simulated } from './testing/years.ts';
+import { DAY_MS } from './testing/days.ts';
+import { HOUR_MS, Years, type Simulated } from './testing/years.ts';
 
 /** Hourly backups take a minute for each seed, so only a long run makes them. */
-const STEP = process.env.ORACLE_SECONDS ? HOUR : 97 * HOUR;
+const STEP = process.env.ORACLE_SECONDS ? HOUR_MS : 97 * HOUR_MS;
 
 /** The start of a period, by the setters of `Date`. */
 function startOf(period: Period, time: number): number {
@@ -47,8 +47,8 @@ test(
         monthly: random.int(1, 12),
         yearly: random.int(1, 5),
       };
-      const limits = random.pick([{}, { maxCount: 24, minAge: 72 * HOUR }, { maxAge: 7 * DAY }]);
-      const years = new Years(random, { ...limits, keep, abandonedAfter: DAY }, STEP);
+      const limits = random.pick([{}, { maxCount: 24, minAge: 72 * HOUR_MS }, { maxAge: 7 * DAY_MS }]);
+      const years = new Years(random, { ...limits, keep, abandonedAfter: DAY_MS }, STEP);
       years.run(5);
       const [stepwise, once] = [years.planFor(years.kept), years.planFor(years.all)];
       expect([stepwise.delete, stepwise.held, once.held]).toEqual([[], undefined, undefined]);

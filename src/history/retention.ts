@@ -9,22 +9,22 @@ import type { LossList } from '../api/losses.ts';
 import { byKey } from '../base/paths.ts';
 import { manifestKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
-import { isOrdinary, type ListedBackup } from './backup.ts';
+import { canBeLatest, type ListedBackup } from './backup.ts';
 import { backupsOfStrangers, MAX_OTHER_SERVERS } from './clones.ts';
 import type { Break, History, Past } from './history.ts';
-import { predecessorsOn } from './identity-breaks.ts';
+import { findPredecessors } from './identity-breaks.ts';
 import { backupsDatingLosses, isOpenAt, keepLosses, keepLostForAt } from './kept-losses.ts';
-import { lineOf, type Line } from './line.ts';
+import { findLineage, type Lineage } from './lineage.ts';
 import { listKeptLosses, listLosses } from './losses.ts';
 import { inOrder, type StoredTimes } from './order.ts';
 import {
   holdingBreaks,
-  holdOf,
+  holdForBreaks,
   rulesOfDecisions,
   rulesOfRestores,
   assessLeftovers,
   expectedBackups,
-  holdOfMissing,
+  holdForMissingSnapshots,
   isFirstOfNewServers,
   lastOfOtherServers,
   lossOfPredecessors,
@@ -40,7 +40,13 @@ import {
   type AgeInMonths,
   type Limits,
 } from './retention-limits.ts';
-import { explain, periodsOf, type Assessment, type KeepReason, type Rule } from './retention-reasons.ts';
+import {
+  explainAssessment,
+  periodNames,
+  type AssessedBackup,
+  type KeepReason,
+  type KeepRule,
+} from './retention-reasons.ts';
 import { applyRules, unmatchedPins } from './retention-rules.ts';
 
 /** The settings that decide which backups are deleted. */
@@ -95,7 +101,7 @@ export interface Kept extends Decision {
 }
 
 /** A {@link Decision} to delete. */
-export interface Deletion extends Decision {
+export interface PlannedDeletion extends Decision {
   /**
    * The key of a kept backup that displaces this one. If that backup is gone by the time of the deletion, this one must
    * stay. Absent for a manifest without its snapshot.
@@ -120,7 +126,7 @@ export interface RetentionPlan {
   /** Set if `maxAge` was probably meant as months. Nothing is deleted then. */
   readonly ageInMonths?: AgeInMonths | undefined;
   readonly keep: readonly Kept[];
-  readonly delete: readonly Deletion[];
+  readonly delete: readonly PlannedDeletion[];
 }
 
 /** Gives each backup its reasons to be kept, and plans the deletion of those that have none. */
@@ -128,7 +134,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   const { verified, manifests, archived = [], withoutObject, modified } = stored;
   const grace = { now, abandonedAfter: policy.abandonedAfter };
   if (verified === undefined) {
-    const all = [...manifests, ...archived, ...withoutObject].map(({ key }): Assessment => ({
+    const all = [...manifests, ...archived, ...withoutObject].map(({ key }): AssessedBackup => ({
       key,
       reasons: ['NoneVerified'],
     }));
@@ -171,12 +177,12 @@ function reportFindings(
   missing: readonly string[],
 ): Omit<RetentionPlan, 'keep' | 'delete'> {
   const further = [
-    ...lossOfPredecessors(predecessorsOn(lineage, newest), breaks),
+    ...lossOfPredecessors(findPredecessors(lineage, newest), breaks),
     ...lossOfStrangers(ofStrangers, breaks),
   ];
   const held =
-    holdOf(breaks, newest, holdOfMissing(missing, newest, further)?.losses ?? further) ??
-    holdOfMissing(missing, newest, [...listLosses(breaks, newest), ...further]);
+    holdForBreaks(breaks, newest, holdForMissingSnapshots(missing, newest, further)?.losses ?? further) ??
+    holdForMissingSnapshots(missing, newest, [...listLosses(breaks, newest), ...further]);
   const keptLosses = listKeptLosses(breaks, newest);
   return {
     ...(held && { held, holdsAll: breaks.some(({ keepsAll }) => keepsAll) }),
@@ -203,7 +209,7 @@ function evaluateRun(
   const history = { ...past, backups: [...others, newest].sort(byKey) };
   const ordered = orderOwnBackups(history.backups, newest, modified);
   const doubtful = new Set([...failedChecks.keys(), ...damaged]);
-  const lineage = lineOf(history, newest, stored);
+  const lineage = findLineage(history, newest, stored);
   const period = policy.keepLostFor ?? keepLostForAt(lineage.backups, newest);
   const breaks = keepLosses(holdingBreaks(history, newest, stored, doubtful), lineage.backups, period);
   const strangers = hasLimit(policy)
@@ -214,7 +220,7 @@ function evaluateRun(
     newest,
     lineage,
     older: ordered.slice(0, ordered.indexOf(newest) + 1),
-    good: ordered.findLast((backup) => isOrdinary(backup) && !doubtful.has(backup.key)),
+    good: ordered.findLast((backup) => canBeLatest(backup) && !doubtful.has(backup.key)),
     breaks: breaks.filter((each) => isOpenAt(each, now)),
     datingLosses: backupsDatingLosses(breaks, now),
     ofStrangers: new Set(strangers.map(({ key }) => key)),
@@ -237,7 +243,7 @@ function assessByRules(
   verified: ListedBackup,
   policy: Limits,
   now: Date,
-): Assessment[] {
+): AssessedBackup[] {
   const { archived = [], failedChecks = new Map<string, string>() } = stored;
   const ordered = orderOwnBackups(stored.manifests, verified, stored.modified);
   const history = ordered.slice(0, ordered.indexOf(verified) + 1);
@@ -275,7 +281,8 @@ function findMissing(
     received: new Map([...(stored.received ?? []), ...expected.map(({ key }) => [key, now] as const)]),
   };
   // A backup that is later than the verified one is not reported, because a later run may be deleting it right now.
-  const isKept = ({ reasons }: Assessment): boolean => reasons.some((reason) => reason !== 'AfterVerified');
+  const isKept = ({ reasons }: AssessedBackup): boolean =>
+    reasons.some((reason) => reason !== 'AfterVerified');
   return assessByRules(all, stored.verified, policy, now).flatMap((assessment) =>
     keys.has(assessment.key) && isKept(assessment) ? assessment.key : [],
   );
@@ -285,7 +292,7 @@ function findMissing(
 interface RunEvaluation {
   readonly history: History;
   readonly newest: ListedBackup;
-  readonly lineage: Line;
+  readonly lineage: Lineage;
   /** The backups with the origin of the verified backup, oldest first, up to and including that backup. */
   readonly older: readonly ListedBackup[];
   /** The last eligible backup of that origin that is not damaged and has not failed a check. */
@@ -299,11 +306,11 @@ interface RunEvaluation {
 
 /** Adds the safeguards: the reasons to keep a backup that apply whatever the limits are. */
 function addSafeguards(
-  assessed: readonly Assessment[],
+  assessed: readonly AssessedBackup[],
   evaluation: RunEvaluation,
   stored: StoredBackups,
   policy: Limits,
-): Assessment[] {
+): AssessedBackup[] {
   const { history, newest, lineage, older, good, breaks, datingLosses, ofStrangers } = evaluation;
   const run = { ...stored, accepted: lineage.accepted };
   const [ofOtherServers, hasNewServers] = [
@@ -334,24 +341,24 @@ function addSafeguards(
   return addReasons(guarded, rulesOfDecisions(history, lineage, keysWithoutReason(guarded), isThinned));
 }
 
-function keysWithoutReason(assessed: readonly Assessment[]): Set<string> {
+function keysWithoutReason(assessed: readonly AssessedBackup[]): Set<string> {
   return new Set(assessed.filter(({ reasons }) => reasons.length === 0).map(({ key }) => key));
 }
 
-function addReasons(assessed: readonly Assessment[], rules: readonly Rule[]): Assessment[] {
+function addReasons(assessed: readonly AssessedBackup[], rules: readonly KeepRule[]): AssessedBackup[] {
   return assessed.map((assessment) => {
     const more = rules.filter(([, applies]) => applies(assessment.key)).map(([reason]) => reason);
     return { ...assessment, reasons: [...assessment.reasons, ...more] };
   });
 }
 
-function toPlan(assessed: readonly Assessment[]): RetentionPlan {
+function toPlan(assessed: readonly AssessedBackup[]): RetentionPlan {
   const keep: Kept[] = [];
-  const deletions: Deletion[] = [];
+  const deletions: PlannedDeletion[] = [];
   for (const assessment of assessed.toSorted(byKey)) {
     const { key, reasons, newer } = assessment;
-    const because = explain(assessment);
-    const periods = periodsOf(assessment);
+    const because = explainAssessment(assessment);
+    const periods = periodNames(assessment);
     if (reasons.length > 0) keep.push({ key, because, reasons, ...(periods.length > 0 && { periods }) });
     else deletions.push({ key, because, ...(newer !== undefined && { newer }) });
   }

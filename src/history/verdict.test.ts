@@ -1,15 +1,15 @@
 import { expect, test } from '@jest/globals';
 import { aManifest } from '../archive/testing/manifest.ts';
-import { attempt, contentsOf, DAY, keyOf } from './testing/days.ts';
-import { historyOf } from './testing/past.ts';
-import { judge, mayBeAccepted } from './verdict.ts';
+import { attempt, contentsWith, DAY_MS, dayKey } from './testing/days.ts';
+import { historyWithMarks } from './testing/past.ts';
+import { evaluateLatest, mayBeAccepted } from './verdict.ts';
 
 const backupOf = (day: number, more: object) =>
   aManifest({
-    key: keyOf(day),
+    key: dayKey(day),
     raft: { index: day + 1, term: 1 },
-    started: new Date(day * DAY),
-    finished: new Date(day * DAY),
+    started: new Date(day * DAY_MS),
+    finished: new Date(day * DAY_MS),
     ...more,
   });
 
@@ -19,38 +19,47 @@ test.each([
 ])(
   'a loss that only a later pre-restore backup shows is no doubt about latest, also if its restore %s',
   (_what, clusterId) => {
-    const backups = [backupOf(0, { contents: contentsOf('a:9') }), backupOf(1, attempt('a:0'))];
-    const time = new Date(DAY + 60_000);
+    const backups = [backupOf(0, { contents: contentsWith('a:9') }), backupOf(1, attempt('a:0'))];
+    const time = new Date(DAY_MS + 60_000);
     const restore = {
       record: 'restored',
-      restored: keyOf(0),
+      restored: dayKey(0),
       time,
       received: time,
       takesOver: true,
       clusterId,
     };
     for (const restores of [[], [restore]]) {
-      const { latest, doubts, breaks } = judge(historyOf(backups, { restores }), { now: new Date(2 * DAY) });
-      expect([latest?.key, doubts, breaks.length]).toEqual([keyOf(0), [], 1]);
+      const { latest, doubts, breaks } = evaluateLatest(historyWithMarks(backups, { restores }), {
+        now: new Date(2 * DAY_MS),
+      });
+      expect([latest?.key, doubts, breaks.length]).toEqual([dayKey(0), [], 1]);
     }
   },
 );
 
 test('a slow loss is no doubt about a backup from before the engine had halved', () => {
   const backups = ['a:100', 'a:60', 'a:40'].map((engines, day) =>
-    backupOf(day, { contents: contentsOf(`b:900 ${engines}`) }),
+    backupOf(day, { contents: contentsWith(`b:900 ${engines}`) }),
   );
   const marks = [
     {
-      key: keyOf(0),
+      key: dayKey(0),
       breaks: [
-        { kind: 'EntriesLost', firstBad: keyOf(2), keepsAll: false, engine: { id: 'a', hasVanished: false } },
+        {
+          kind: 'EntriesLost',
+          firstBad: dayKey(2),
+          keepsAll: false,
+          engine: { id: 'a', hasVanished: false },
+        },
       ],
     },
   ] as const;
   const doubtsBefore = (day: number): number =>
-    judge(historyOf(backups, { marks }), { now: new Date(3 * DAY), before: new Date(day * DAY) }).doubts
-      .length;
+    evaluateLatest(historyWithMarks(backups, { marks }), {
+      now: new Date(3 * DAY_MS),
+      before: new Date(day * DAY_MS),
+    }).doubts.length;
   expect([doubtsBefore(2), doubtsBefore(3)]).toEqual([0, 1]);
 });
 

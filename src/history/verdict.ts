@@ -2,7 +2,7 @@
  * Decides which backup `latest` is, and what speaks against restoring it. Every command reads this verdict, so that no
  * two commands can disagree.
  */
-import { isOrdinary, type ListedBackup } from './backup.ts';
+import { canBeLatest, type ListedBackup } from './backup.ts';
 import {
   isAfter,
   openRestores,
@@ -14,12 +14,12 @@ import {
 } from './history.ts';
 import { findBreaks } from './breaks.ts';
 import { lastOfNamedServers, strangerMessage } from './clones.ts';
-import { enginesOf } from './counts.ts';
+import { listedEngines } from './counts.ts';
 import { wasTest, withoutLegacyCounts } from './earlier-releases.ts';
-import { predecessorsOn } from './identity-breaks.ts';
+import { findPredecessors } from './identity-breaks.ts';
 import { isAlarm, isOpenAt, keepLosses, keepLostForAt } from './kept-losses.ts';
 import { byFinish, latestBackup, type LatestFilter } from './latest.ts';
-import { lineOf, sinceTakeOver, type Line, type Viewpoint } from './line.ts';
+import { findLineage, sinceTakeOver, type Lineage, type CallerContext } from './lineage.ts';
 import { isOtherLog } from './raft-log.ts';
 import { nameOf } from '../archive/backup-names.ts';
 
@@ -37,12 +37,12 @@ export interface Doubt {
 }
 
 /** The options of a search for the latest backup. */
-export interface LatestQuery extends LatestFilter, Viewpoint {
+export interface LatestQuery extends LatestFilter, CallerContext {
   readonly now: Date;
 }
 
 /** The backup that `latest` means, and the reasons to doubt it. */
-export interface Verdict {
+export interface LatestVerdict {
   /** The latest backup, or undefined if there is no usable backup. */
   readonly latest: ListedBackup | undefined;
   /** The doubts about `latest`. A restore of `latest` is refused if there is any, and other commands report them. */
@@ -60,7 +60,7 @@ export interface Verdict {
 }
 
 /** Finds the latest backup, and the doubts about it. */
-export function judge(history: History, query: LatestQuery): Verdict {
+export function evaluateLatest(history: History, query: LatestQuery): LatestVerdict {
   const latest = latestBackup(history.backups, query.now, query);
   if (latest === undefined)
     return { latest, doubts: [], breaks: [], against: [], restores: [], sinceDecision: [], predecessors: [] };
@@ -68,14 +68,14 @@ export function judge(history: History, query: LatestQuery): Verdict {
   const backups = history.backups.filter(({ started }) => before === undefined || started < before);
   const past = { ...history, backups: backups.map(withoutLegacyCounts) };
   const chosen = isChosenLater(history, latest, query) ? { ...query, accepted: latest.key } : query;
-  const lineage = lineOf({ ...history, backups }, latest, chosen);
+  const lineage = findLineage({ ...history, backups }, latest, chosen);
   const found = findBreaks(past, withoutLegacyCounts(latest), chosen);
   const breaks = keepLosses(found, lineage.backups, keepLostForAt(lineage.backups, latest)).filter((each) =>
     isOpenAt(each, query.now),
   );
   const against = breaksAgainst(
     breaks,
-    before === undefined ? lineage : lineOf(history, latest, chosen),
+    before === undefined ? lineage : findLineage(history, latest, chosen),
     latest,
   );
   const restores = restoresAgainst(history, latest, query);
@@ -98,8 +98,8 @@ export function judge(history: History, query: LatestQuery): Verdict {
     restores,
     sinceDecision: sinceTakeOver(lineage.compared)
       .map(({ backup }) => backup)
-      .filter(isOrdinary),
-    predecessors: predecessorsOn(lineage, latest),
+      .filter(canBeLatest),
+    predecessors: findPredecessors(lineage, latest),
   };
 }
 
@@ -108,13 +108,13 @@ export function judge(history: History, query: LatestQuery): Verdict {
  * replaced the data of `latest`, or if `latest` is empty. An empty backup comes from a cluster that was created again,
  * and accepting it would hide the backup with the secrets.
  */
-export function mayBeAccepted({ latest, doubts }: Pick<Verdict, 'latest' | 'doubts'>): boolean {
+export function mayBeAccepted({ latest, doubts }: Pick<LatestVerdict, 'latest' | 'doubts'>): boolean {
   return latest !== undefined && !seemsEmpty(latest) && doubts.every(({ reason }) => reason !== 'Restored');
 }
 
 /** Whether a backup has only what a new server has: the engine `identity`, which has entries but no secrets. */
 export function seemsEmpty(backup: ListedBackup): boolean {
-  const engines = enginesOf(backup);
+  const engines = listedEngines(backup);
   return engines !== undefined && engines.size <= 1 && engines.values().every(({ secrets }) => secrets === 0);
 }
 
@@ -125,7 +125,7 @@ export function seemsEmpty(backup: ListedBackup): boolean {
 export function messagesBesidesPredecessors({
   doubts,
   predecessors,
-}: Pick<Verdict, 'doubts' | 'predecessors'>): string[] {
+}: Pick<LatestVerdict, 'doubts' | 'predecessors'>): string[] {
   const [first, ...others] = doubts.filter(({ engine }) => engine !== undefined);
   const count = new Set(doubts.flatMap(({ engine }) => engine ?? [])).size - 1;
   const more = count > 0 ? `. ${count} more secrets engine(s) have lost data: see list` : '';
@@ -141,7 +141,7 @@ export function messagesBesidesPredecessors({
  * `latest` is then known to be neither an empty successor nor a clone.
  */
 function isChosenLater(history: History, latest: ListedBackup, query: LatestQuery): boolean {
-  const first = query.before && lineOf(history, latest, query).compared[0]?.backup;
+  const first = query.before && findLineage(history, latest, query).compared[0]?.backup;
   return (
     first !== undefined &&
     first.started > latest.started &&
@@ -214,7 +214,7 @@ export function doubtsOfRestores(
  * still has that data.
  * @param lineage must include the backups after `before`
  */
-function breaksAgainst(breaks: readonly Break[], lineage: Line, latest: ListedBackup): Break[] {
+function breaksAgainst(breaks: readonly Break[], lineage: Lineage, latest: ListedBackup): Break[] {
   const keys = lineage.backups.map(({ key }) => key);
   const later = new Set(keys.slice(keys.indexOf(latest.key) + 1));
   const isLostLater = ({ kind, firstBad = '' }: Break): boolean =>
@@ -227,7 +227,7 @@ function breaksAgainst(breaks: readonly Break[], lineage: Line, latest: ListedBa
  * members have changed opens no break until the cluster's next backup, so only the named servers can reveal it.
  */
 function doubtsOfStrangers(
-  lineage: Line,
+  lineage: Lineage,
   latest: ListedBackup,
   against: readonly Break[],
   query: LatestQuery,
@@ -246,7 +246,7 @@ function doubtsOfStrangers(
 function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQuery): Doubt[] {
   const others = history.backups.filter(
     (backup) =>
-      isOrdinary(backup) && backup.origin !== latest.origin && backup.cluster.id === latest.cluster.id,
+      canBeLatest(backup) && backup.origin !== latest.origin && backup.cluster.id === latest.cluster.id,
   );
   const isAsked = query.origin !== undefined && query.origin === latest.origin;
   const mayBeNewerOfSameServers = (backup: ListedBackup): boolean =>
@@ -283,7 +283,7 @@ function isSuperseded(
   latest: ListedBackup,
   query: LatestQuery,
 ): boolean {
-  const { backups, compared } = lineOf(history, latest, query);
+  const { backups, compared } = findLineage(history, latest, query);
   const decided =
     compared.findLast(({ takeOver }) => takeOver !== undefined) ??
     (compared.length < backups.length ? compared[0] : undefined);

@@ -118,7 +118,7 @@
 - id: reaches-health/failure-url
   says: An acceptance ends no hold.
   plant:
-    file: history/line.ts
+    file: history/lineage.ts
     replace: const { key, rest } = parts.reduce(
     with: const { key, rest } = [Object.fromEntries([['rest', lineage]])].reduce(
   history:

@@ -2,7 +2,7 @@ import type { Settings } from '../../api/settings.ts';
 import { asFailure } from '../../base/failure.ts';
 import { warning, words } from '../../base/words.ts';
 import { openRepository } from '../config/repository.ts';
-import { keyOf } from '../repository/find-by-id.ts';
+import { resolveShortId } from '../repository/find-by-id.ts';
 import type { CommandInput } from './command.ts';
 
 /**
@@ -17,7 +17,7 @@ export async function withAcceptedKey(id: string, input: CommandInput): Promise<
     flags?.acceptedBackup === undefined || settings.kind === 'scheduled' || options.scheduled === true;
   try {
     await using repository = await openRepository(settings);
-    const key = await keyOf(repository, id, signal);
+    const key = await resolveShortId(repository, id, signal);
     if (isStored)
       log(
         warning(

@@ -3,8 +3,8 @@ import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import { shellWord } from '../../base/shell.ts';
 import { joinWords, type Words } from '../../base/words.ts';
 import type { ListedBackup } from '../../history/backup.ts';
-import { enginesOf } from '../../history/counts.ts';
-import { judge, type Verdict } from '../../history/verdict.ts';
+import { listedEngines } from '../../history/counts.ts';
+import { evaluateLatest, type LatestVerdict } from '../../history/verdict.ts';
 import type { FolderReport } from '../../recovery/recover-folder.ts';
 import { hasStore, openRepository } from '../config/repository.ts';
 import { holdIn } from '../repository/inventory.ts';
@@ -42,12 +42,12 @@ export async function stepAfterRecovery(
 }
 
 function hasEngine(backup: ListedBackup, uuid: string): boolean {
-  return [...(enginesOf(backup)?.keys() ?? [])].some((id) => uuid.startsWith(id));
+  return [...(listedEngines(backup)?.keys() ?? [])].some((id) => uuid.startsWith(id));
 }
 
-async function readVerdict({ settings, now, signal }: CommandInput): Promise<Verdict | undefined> {
+async function readVerdict({ settings, now, signal }: CommandInput): Promise<LatestVerdict | undefined> {
   if (!hasStore(settings)) return undefined;
   await using repository = await openRepository(settings);
   const { origin, acceptedBackup: accepted } = settings;
-  return judge(await repository.live.list(signal), { now: now(), origin, accepted });
+  return evaluateLatest(await repository.live.list(signal), { now: now(), origin, accepted });
 }

@@ -3,7 +3,7 @@ import { Failure } from '../../base/failure.ts';
 import { parseTime } from '../../base/parse-time.ts';
 import { warning } from '../../base/words.ts';
 import { isForeignKey } from '../../archive/keys.ts';
-import { LATEST, type BackupSelector } from '../repository/select.ts';
+import { LATEST, type BackupQuery } from '../repository/select.ts';
 import type { CommandInput } from './command.ts';
 import type { CommandOption } from './options.ts';
 
@@ -30,7 +30,7 @@ export const WITHOUT_MANIFEST: CommandOption = {
 export const LATEST_SETTINGS = ['origin', 'acceptedBackup'] as const satisfies SettingName[];
 
 /** The backup that a command line names. */
-export function selectorOf({ argument, options, settings, now, log }: CommandInput): BackupSelector {
+export function selectorOf({ argument, options, settings, now, log }: CommandInput): BackupQuery {
   const before = typeof options.before === 'string' ? parseTime(options.before, '--before') : undefined;
   if (before !== undefined && argument !== LATEST) {
     throw new Failure('config', '--before works only with latest, but a backup or a file is named', {

@@ -12,16 +12,16 @@ import { hasStore, openRepository } from '../config/repository.ts';
 import { missingSetting } from '../config/settings.ts';
 import { readSnapshotFacts } from '../inspect/snapshot-facts.ts';
 import type { SandboxCandidate } from '../operations/open-backup.ts';
-import { keyOf } from '../repository/find-by-id.ts';
+import { resolveShortId } from '../repository/find-by-id.ts';
 import type { Repository } from '../repository/repository.ts';
-import { LATEST, selectBackup, type BackupSelector, type SelectedBackup } from '../repository/select.ts';
+import { LATEST, selectBackup, type BackupQuery, type ResolvedBackup } from '../repository/select.ts';
 import { fileReader, selectFile, unwrapping, type SnapshotReader } from '../repository/snapshot-reader.ts';
 import { selectorOf } from './backup-selector.ts';
 import type { CommandInput } from './command.ts';
 
 /** Where the backup that a command line names is read from: a store, or a file on this machine. */
 export interface BackupSource extends AsyncDisposable {
-  readonly selector: BackupSelector;
+  readonly selector: BackupQuery;
   readonly reader: SnapshotReader;
   /** Undefined for a file. */
   readonly repository: Repository | undefined;
@@ -95,7 +95,7 @@ async function storedKeyOf(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   if (!isShortId(name)) return (await repository.exists(name, signal)) ? name : undefined;
-  return keyOf(repository, name, signal).catch((error: unknown) => {
+  return resolveShortId(repository, name, signal).catch((error: unknown) => {
     if (asFailure(error).code !== 'object-missing') throw error;
     return undefined;
   });
@@ -117,7 +117,7 @@ export function isFile(path: string): boolean {
 export function selectFrom(
   { repository, selector }: BackupSource,
   signal: AbortSignal,
-): Promise<SelectedBackup> {
+): Promise<ResolvedBackup> {
   return repository === undefined
     ? selectFile(selector.wanted, selector.warn)
     : selectBackup(repository, selector, signal);
@@ -126,7 +126,7 @@ export function selectFrom(
 /** The manifest of a backup, or else what its beginning shows. */
 export async function factsOf(
   { reader }: BackupSource,
-  { key, manifest }: SelectedBackup,
+  { key, manifest }: ResolvedBackup,
   signal: AbortSignal,
 ): Promise<BackupFacts> {
   try {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { judge } from '../../history/verdict.ts';
+import { evaluateLatest } from '../../history/verdict.ts';
 import { backupListing } from '../../api/backup-rows.ts';
 import { shortId } from '../../archive/short-id.ts';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
@@ -12,7 +12,7 @@ const HOUR = 3_600_000;
 async function list(store: MemoryStore, accepted?: string): Promise<string> {
   const catalogue = await repositoryIn(store).list(new AbortController().signal);
   const viewer = { now: NOW, accepted };
-  const verdict = judge(catalogue, viewer);
+  const verdict = evaluateLatest(catalogue, viewer);
   const notes = [...listNotes(catalogue, viewer, verdict), holdIn(verdict)?.message ?? ''];
   return [backupListing(listRows(catalogue, viewer, verdict)), ...notes].join('\n');
 }

@@ -1,7 +1,7 @@
 import type { BackupRow } from '../../api/backup-rows.ts';
 import { byKey } from '../../base/paths.ts';
 import { sentences, type Words } from '../../base/words.ts';
-import { labelsOf } from '../../history/retention-reasons.ts';
+import { reasonLabels } from '../../history/retention-reasons.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
 import { shortId } from '../../archive/short-id.ts';
@@ -10,7 +10,7 @@ import type { Catalogue, Unusable } from '../repository/catalogue.ts';
 import { findMisdated, isFuture, misdatedMessage } from '../../history/latest.ts';
 import { offerToAccept, unusablePredecessorNote } from '../repository/predecessor.ts';
 import { BREAK_KINDS } from '../../history/history.ts';
-import type { Verdict, LatestQuery } from '../../history/verdict.ts';
+import type { LatestVerdict, LatestQuery } from '../../history/verdict.ts';
 import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
 
 const MARKS: Readonly<Record<Unusable['reason'], string>> = {
@@ -26,7 +26,7 @@ const MARKS: Readonly<Record<Unusable['reason'], string>> = {
 export function listRows(
   catalogue: Catalogue,
   viewer: LatestQuery,
-  verdict: Verdict,
+  verdict: LatestVerdict,
   plan?: RetentionPlan,
 ): BackupRow[] {
   const marksOf = marker(catalogue, viewer, verdict);
@@ -59,7 +59,7 @@ export function listRows(
 /** Why each backup is kept, or that the next run deletes it. */
 function retentionMarks(plan: RetentionPlan | undefined): ReadonlyMap<string, readonly string[]> {
   return new Map<string, readonly string[]>([
-    ...(plan?.keep ?? []).map((kept) => [kept.key, [`kept: ${labelsOf(kept).join(' + ')}`]] as const),
+    ...(plan?.keep ?? []).map((kept) => [kept.key, [`kept: ${reasonLabels(kept).join(' + ')}`]] as const),
     ...(plan?.delete ?? []).map(({ key, because }) => [key, [`to be deleted: ${because}`]] as const),
   ]);
 }
@@ -67,7 +67,7 @@ function retentionMarks(plan: RetentionPlan | undefined): ReadonlyMap<string, re
 function marker(
   catalogue: Catalogue,
   viewer: LatestQuery,
-  { latest, breaks, predecessors }: Verdict,
+  { latest, breaks, predecessors }: LatestVerdict,
 ): (backup: ListedBackup) => string[] {
   const isAmbiguous = latest !== undefined && findMisdated(catalogue.backups, latest) !== undefined;
   const plainMark = isAmbiguous ? 'latest by date' : 'latest';
@@ -84,7 +84,7 @@ function marker(
 }
 
 /** What the marks of {@link listRows} mean in each case. */
-export function listNotes(catalogue: Catalogue, viewer: LatestQuery, verdict: Verdict): Words[] {
+export function listNotes(catalogue: Catalogue, viewer: LatestQuery, verdict: LatestVerdict): Words[] {
   const { backups, orphans, withoutObject, invalid } = catalogue;
   return [
     ...orphans.map(({ key }) => `${key} has no manifest yet; the next backup run verifies it and writes one`),
@@ -97,7 +97,7 @@ export function listNotes(catalogue: Catalogue, viewer: LatestQuery, verdict: Ve
   ];
 }
 
-function notesOnLatest(catalogue: Catalogue, viewer: LatestQuery, verdict: Verdict): Words[] {
+function notesOnLatest(catalogue: Catalogue, viewer: LatestQuery, verdict: LatestVerdict): Words[] {
   const { latest, predecessors } = verdict;
   if (latest === undefined) return [];
   const misdated = findMisdated(catalogue.backups, latest);

@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { readReport, type ExecutorReport } from '../../api/report.ts';
-import { contentsOf } from '../../history/testing/days.ts';
+import { contentsWith } from '../../history/testing/days.ts';
 import { execute } from '../testing/command-line.ts';
 import { Folder } from '../testing/folder.ts';
 import { describeRun } from './notify/message.ts';
@@ -18,9 +18,9 @@ test('an offer to accept names each lost engine once, with its kind, its size an
   using folder = new Folder();
   const engines = 'other:90 branch:24:10:10 keys:4';
   const lasting = { entries: 116, mounts: 3, engines: 'xkt2' };
-  const good = folder.add(2, '', { contents: { ...contentsOf(engines), lasting } });
+  const good = folder.add(2, '', { contents: { ...contentsWith(engines), lasting } });
   const bad = folder.add(1, '', {
-    contents: { ...contentsOf('other:90'), lasting: { entries: 90, mounts: 1, engines: 'x' } },
+    contents: { ...contentsWith('other:90'), lasting: { entries: 90, mounts: 1, engines: 'x' } },
   });
   const { stdout } = await execute(['list', ...folder.flags]);
   expect(stdout.split('\n').filter((line) => line.startsWith('  - '))).toEqual([

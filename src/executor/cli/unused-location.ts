@@ -37,7 +37,7 @@ async function isUnused(repository: Repository, signal: AbortSignal): Promise<bo
     // Web consoles create an object for an empty folder.
     if (key !== prefix && !isProbeKey(key, prefix)) return false;
   }
-  if ((await repository.findHider(signal)) !== undefined) return false;
+  if ((await repository.findObjectShadowingPrefix(signal)) !== undefined) return false;
   try {
     return (await repository.readFates(signal)).length === 0;
   } catch (error) {

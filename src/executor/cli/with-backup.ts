@@ -7,7 +7,7 @@ import { latestBackup } from '../../history/latest.ts';
 import { isUnloadable } from '../../sandbox/unloadable.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
-import { notesOnOffered, olderHint, type BackupSelector, type SelectedBackup } from '../repository/select.ts';
+import { notesOnOffered, olderHint, type BackupQuery, type ResolvedBackup } from '../repository/select.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 import { openSource, selectFrom, type BackupSource } from './backup-source.ts';
 import { nameIn } from './command-words.ts';
@@ -19,8 +19,8 @@ import type { CommandInput, CommandResult } from './command.ts';
  */
 export async function withBackup(
   input: CommandInput,
-  use: (backup: SelectedBackup, reader: SnapshotReader, source: BackupSource) => Promise<CommandResult>,
-  replacing: Pick<BackupSelector, 'refusal' | 'addresses' | 'askRaftAddress'> = {},
+  use: (backup: ResolvedBackup, reader: SnapshotReader, source: BackupSource) => Promise<CommandResult>,
+  replacing: Pick<BackupQuery, 'refusal' | 'addresses' | 'askRaftAddress'> = {},
 ): Promise<CommandResult> {
   await using source = await openSource(input);
   const { selector, repository } = source;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { retentionSchema } from '../../api/retention.ts';
 import { retentionSettings } from '../../api/retention-settings.ts';
-import { limitsOf } from '../../history/retention-limits.ts';
+import { parseLimits } from '../../history/retention-limits.ts';
 import { policyOf } from './retention.ts';
 import { readSettings, type GivenFlags } from './settings.ts';
 
@@ -141,7 +141,7 @@ test.each(MONTHS)('a stored resource with the age %s gives no limit to a Job of 
   const block = retentionSchema.parse({ maxCount: 3, maxAge: age });
   expect(retentionSettings(block)).toEqual({});
   expect(retentionSettings({ maxCount: 3, minAge: age })).toEqual({});
-  expect(limitsOf(block)).toEqual({});
+  expect(parseLimits(block)).toEqual({});
 });
 
 test.each([

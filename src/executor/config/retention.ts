@@ -6,14 +6,14 @@ import { parseDuration } from '../../base/units.ts';
 import { flag, words, type Words } from '../../base/words.ts';
 import type { RetentionPolicy } from '../../history/retention.ts';
 import type { Calendar } from '../../history/retention-calendar.ts';
-import { isCalendarOnly, limitsOf } from '../../history/retention-limits.ts';
+import { isCalendarOnly, parseLimits } from '../../history/retention-limits.ts';
 
 const ABANDONED_AFTER = parseDuration(SETTINGS.abandonedAfter.default, '--abandoned-after');
 
 /** The retention policy in the settings. A calendar that keeps nothing is left out. */
 export function policyOf(settings: Settings): RetentionPolicy {
   const { abandonedAfter = ABANDONED_AFTER } = settings;
-  const block = limitsOf(blockOf(settings));
+  const block = parseLimits(blockOf(settings));
   const keep = calendarOf(settings);
   const pinned = [...(block.pinned ?? []), ...(settings.pinned ?? [])];
   return {

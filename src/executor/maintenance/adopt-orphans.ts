@@ -5,7 +5,7 @@ import { ADOPTED, describeArchive, type BackupManifest } from '../../archive/man
 import type { ObjectInfo } from '../../stores/store.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import type { Repository } from '../repository/repository.ts';
-import { LONGEST_RUN } from '../repository/unusable.ts';
+import { LONGEST_RUN_MS } from '../repository/unusable.ts';
 import { words, type Words } from '../../base/words.ts';
 
 /** What became of the snapshots without a manifest. */
@@ -83,7 +83,8 @@ async function describe(
     product: made.product,
     started: parts.time,
     // In a copy of the bucket, the store's time is that of the copying.
-    finished: orphan.modified.getTime() - parts.time.getTime() > LONGEST_RUN ? parts.time : orphan.modified,
+    finished:
+      orphan.modified.getTime() - parts.time.getTime() > LONGEST_RUN_MS ? parts.time : orphan.modified,
     executor: made.executor,
     provenBy: ADOPTED,
   };

@@ -1,12 +1,12 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { manifestKey, parseObjectKey, acceptedKey, endedKey, restoreTime } from '../../archive/keys.ts';
-import type { Deletion } from '../../history/retention.ts';
+import type { PlannedDeletion } from '../../history/retention.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
-import { LONGEST_RUN } from '../repository/unusable.ts';
+import { LONGEST_RUN_MS } from '../repository/unusable.ts';
 import { planRefusal } from './refusals.ts';
 import type { CheckedPlan } from './plan.ts';
 import { words } from '../../base/words.ts';
@@ -29,7 +29,7 @@ export async function applyPlan(
   await storeFindings(repository, checked, signal);
   const refusal = planRefusal(plan);
   if (refusal !== undefined) throw refusal;
-  const failures = new Map<Deletion, Failure>();
+  const failures = new Map<PlannedDeletion, Failure>();
   const gone = new Set<string>();
   await forEachConcurrently(plan.delete, async (deletion) => {
     try {
@@ -54,7 +54,7 @@ export async function applyPlan(
 async function isNewlyRestored(
   repository: Repository,
   { catalogue }: CheckedPlan,
-  { key, newer }: Deletion,
+  { key, newer }: PlannedDeletion,
   signal: AbortSignal,
 ): Promise<boolean> {
   if (newer === undefined) return false;
@@ -71,7 +71,7 @@ async function isNewlyRestored(
  */
 async function deleteChecked(
   repository: Repository,
-  { key, newer }: Deletion,
+  { key, newer }: PlannedDeletion,
   checked: CheckedPlan,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -133,7 +133,7 @@ function followsClosely(key: string, earlierKey: string): boolean {
   const [later, earlier] = [parseObjectKey(key), parseObjectKey(earlierKey)];
   if (later === undefined || earlier === undefined || key === earlierKey) return false;
   const delay = later.time.getTime() - earlier.time.getTime();
-  return later.clusterId === earlier.clusterId && delay >= 0 && delay < LONGEST_RUN;
+  return later.clusterId === earlier.clusterId && delay >= 0 && delay < LONGEST_RUN_MS;
 }
 
 function throwFirst(failures: readonly Failure[], planned: number): void {

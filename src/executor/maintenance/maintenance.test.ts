@@ -6,7 +6,7 @@ import type { BackupManifest } from '../../archive/manifest.ts';
 import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { runMaintenance, type MaintenanceResult, type MaintenanceInput } from './maintenance.ts';
-import { newestOf } from '../repository/inventory.ts';
+import { reportNewestBackups } from '../repository/inventory.ts';
 import { latestBackup } from '../../history/latest.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { shortId } from '../../archive/short-id.ts';
@@ -275,10 +275,10 @@ test('of the newest backups the first is one of the given origin, and names it',
     { ...backup(DAY), origin: 'us' },
     { ...backup(0), origin: 'them' },
   ];
-  const [first, second] = newestOf([own, other], NOW, 'us');
+  const [first, second] = reportNewestBackups([own, other], NOW, 'us');
   expect(first).toMatchObject({ key: own.key, origin: 'us', sealKeyId: own.seal.keyId });
   expect(second).toMatchObject({ key: other.key, origin: undefined, sealKeyId: undefined });
-  expect(newestOf([own, other], NOW, 'new')[0]?.key).toBe(other.key);
+  expect(reportNewestBackups([own, other], NOW, 'new')[0]?.key).toBe(other.key);
 });
 
 test('the last snapshot of a lost cluster is adopted without a guess, and not as one of the cluster that was rebuilt', async () => {

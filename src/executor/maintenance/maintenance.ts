@@ -5,12 +5,12 @@ import { byKey } from '../../base/paths.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
 import type { RetentionPlan, RetentionPolicy } from '../../history/retention.ts';
-import { judge } from '../../history/verdict.ts';
+import { evaluateLatest } from '../../history/verdict.ts';
 import { hasLimit } from '../../history/retention-limits.ts';
 import { endOfAges, type Catalogue } from '../repository/catalogue.ts';
-import type { Changes } from '../repository/changes.ts';
-import { newestOf, summarizeBackups } from '../repository/inventory.ts';
-import { verdictOn } from '../repository/reported-verdict.ts';
+import type { FolderChanges } from '../repository/changes.ts';
+import { reportNewestBackups, summarizeBackups } from '../repository/inventory.ts';
+import { toReportedVerdict } from '../repository/reported-verdict.ts';
 import type { Repository } from '../repository/repository.ts';
 import { Unlisted } from '../repository/unlisted.ts';
 import { noteUnlisted } from '../repository/unlisted-note.ts';
@@ -80,7 +80,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
   const failures = failuresOfRules(input);
   let catalogue: Catalogue | undefined;
   let plan: RetentionPlan | undefined;
-  let changes: Promise<Changes> | undefined;
+  let changes: Promise<FolderChanges> | undefined;
   const { repository, made, policy, signal, now } = input;
   /** Does one step. A missing optional permission becomes a note; any other failure is kept, and the next step runs. */
   const step = async (
@@ -175,7 +175,7 @@ function describeRest(
   catalogue: Catalogue,
   deleted: readonly string[],
   { made, accepted, addresses, now }: MaintenanceInput,
-  changes: Changes | undefined,
+  changes: FolderChanges | undefined,
 ): Pick<MaintenanceResult, 'inventory' | 'verdict' | 'recent'> {
   const gone = new Set(deleted);
   const left = catalogue.backups.filter(({ key }) => !gone.has(key));
@@ -187,13 +187,13 @@ function describeRest(
   const inventory = summarizeBackups(rest, query, { made, changes });
   // A restore runs on another machine, so the verdict goes by the store's clock and not by this one's.
   const byStore = { ...query, now: catalogue.lastModified };
-  const verdict = verdictOn(rest, byStore, judge(rest, byStore));
+  const verdict = toReportedVerdict(rest, byStore, evaluateLatest(rest, byStore));
   // A manifest without its snapshot is no backup.
   const count = deleted.filter((key) => parseObjectKey(key) !== undefined).length;
   return {
     inventory: { ...inventory, deleted: count },
     verdict,
-    recent: newestOf(left, now),
+    recent: reportNewestBackups(left, now),
   };
 }
 

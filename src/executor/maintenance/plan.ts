@@ -1,7 +1,7 @@
 import type { BackupManifest } from '../../archive/manifest.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../history/retention.ts';
-import { newlyAccepted } from '../../history/line.ts';
+import { newlyAccepted } from '../../history/lineage.ts';
 import { hasLimit } from '../../history/retention-limits.ts';
 import { endOfAges, markedBackups, type Catalogue } from '../repository/catalogue.ts';
 import { latestBackup, newestBackup } from '../../history/latest.ts';

@@ -4,8 +4,8 @@ import { describeArchive, type BackupManifest } from '../../archive/manifest.ts'
 import { stateEntry } from '../../archive/testing/entries.ts';
 import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
 import { readState } from '../../archive/testing/read-state.ts';
-import { DAY } from '../../history/testing/days.ts';
-import { judge } from '../../history/verdict.ts';
+import { DAY_MS } from '../../history/testing/days.ts';
+import { evaluateLatest } from '../../history/verdict.ts';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { backup, emptyStore, NOW, repositoryIn } from '../testing/backups.ts';
 import { runMaintenance } from './maintenance.ts';
@@ -40,7 +40,7 @@ async function add(
   const body = Buffer.concat([...pack(snapshotFiles({ stateBytes: 1, content, index: 100 - age }), 1)]);
   const { contents, ...described } = describeArchive((await readState([body])).archive, 'static');
   const counted = by === 'new' ? contents : contents && { ...contents, lasting: undefined };
-  const manifest = { ...backup(age * DAY), ...described, contents: counted };
+  const manifest = { ...backup(age * DAY_MS), ...described, contents: counted };
   store.bucket.put(manifest.key, body, manifest.finished);
   store.bucket.put(manifestKey(manifest.key), Buffer.from(JSON.stringify(manifest)), manifest.finished);
   return manifest;
@@ -48,7 +48,7 @@ async function add(
 
 /** Whether a run after this backup holds retention, whether its report has a doubt, and whether a later restore has one. */
 async function alarms(store: MemoryStore, made: BackupManifest): Promise<boolean[]> {
-  const policy = { abandonedAfter: DAY };
+  const policy = { abandonedAfter: DAY_MS };
   const { held, verdict } = await runMaintenance({
     repository: repositoryIn(store),
     policy,
@@ -56,7 +56,7 @@ async function alarms(store: MemoryStore, made: BackupManifest): Promise<boolean
     now: NOW,
     signal,
   });
-  const { doubts } = judge(await repositoryIn(store).list(signal), { now: NOW });
+  const { doubts } = evaluateLatest(await repositoryIn(store).list(signal), { now: NOW });
   return [held !== undefined, verdict?.doubt !== undefined, doubts.length > 0];
 }
 
@@ -112,6 +112,6 @@ test('a transit engine that has only its settings left has lost its key', async 
 test('the mark of an earlier executor for a true loss stays, also if the backup that showed it is gone and the engine was filled again', async () => {
   const store = emptyStore();
   const good = await add(store, 2, APPS, 'old');
-  mark(store, good, backup(DAY), { engine: { id: 'apps', hasVanished: false } });
+  mark(store, good, backup(DAY_MS), { engine: { id: 'apps', hasVanished: false } });
   expect(await alarms(store, await add(store, 0, APPS, 'new'))).toEqual(ALL);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { manifestKey, parseObjectKey } from '../../archive/keys.ts';
 import { parseManifest } from '../../archive/manifest.ts';
-import { contentsOf, DAY } from '../../history/testing/days.ts';
+import { contentsWith, DAY_MS } from '../../history/testing/days.ts';
 import { startRecord } from '../operations/restore/records.ts';
 import { addBackup, ago, emptyStore, NOW, repositoryIn } from '../testing/backups.ts';
 import { runMaintenance } from './maintenance.ts';
@@ -11,11 +11,11 @@ const { signal } = new AbortController();
 /** A store whose second backup has lost an engine, and a function that makes one more without it. */
 async function afterLoss() {
   const store = emptyStore();
-  const good = await addBackup(store, 9 * DAY, 1, { contents: contentsOf('a:90 b:9') });
+  const good = await addBackup(store, 9 * DAY_MS, 1, { contents: contentsWith('a:90 b:9') });
   const backUp = async (days: number, accepted?: string) => {
-    const key = await addBackup(store, days * DAY, 20 - days, { contents: contentsOf('a:90') });
+    const key = await addBackup(store, days * DAY_MS, 20 - days, { contents: contentsWith('a:90') });
     const made = parseManifest(String(store.bucket.get(manifestKey(key))?.body));
-    const policy = { maxCount: 1, abandonedAfter: DAY };
+    const policy = { maxCount: 1, abandonedAfter: DAY_MS };
     return runMaintenance({ repository: repositoryIn(store), policy, made, accepted, now: NOW, signal });
   };
   return { store, good, backUp, held: (await backUp(8)).held };
@@ -43,7 +43,7 @@ test.each([
 
 test('a restore stores the acceptance that it is given', async () => {
   const { store, held, backUp } = await afterLoss();
-  const started = { restored: held?.key, time: ago(7.5 * DAY) };
+  const started = { restored: held?.key, time: ago(7.5 * DAY_MS) };
   await startRecord(repositoryIn(store), started, signal, { accepted: held?.key });
   expect((await backUp(7)).held).toBeUndefined();
 });

@@ -15,7 +15,7 @@ import { readPair } from '../../reader/read-pair.ts';
 import type { Sandbox } from '../../sandbox/sandbox.ts';
 import { isUnloadable } from '../../sandbox/unloadable.ts';
 import { wrongStaticKey } from '../../sandbox/wrong-key.ts';
-import type { Candidate } from '../repository/select.ts';
+import type { BackupToTry } from '../repository/select.ts';
 import { KeyFinder, type BackupToOpen, type FoundKeys, type KeyFinderInput } from './backup-keys.ts';
 import { openWithEitherSeal, warnOfForm } from './open-sandbox.ts';
 import { disabledSealAdvice, type SealSettings, type SettingsFor } from './open-settings.ts';
@@ -23,7 +23,7 @@ import { disabledSealAdvice, type SealSettings, type SettingsFor } from './open-
 export type { BackupToOpen };
 
 /** A backup to open, which need not have a manifest. */
-export interface SandboxCandidate extends Pick<Candidate, 'skipped'> {
+export interface SandboxCandidate extends Pick<BackupToTry, 'skipped'> {
   readonly manifest: BackupFacts;
 }
 

@@ -18,7 +18,7 @@ import {
   type Restore,
 } from '../../history/history.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
-import { markOf, sidecarKey, RECORDS, type DamageMark } from './sidecars.ts';
+import { findDamageMark, sidecarKey, RESTORE_MARKS, type DamageMark } from './sidecars.ts';
 import { snapshotKeyOf, type Listing } from './listing.ts';
 import { missingManifest } from './manifest-io.ts';
 import type { Words } from '../../base/words.ts';
@@ -28,9 +28,9 @@ import {
   acceptedSchema,
   endedSchema,
   keepSchema,
-  restoreIn,
+  restoreFromRecords,
   startedSchema,
-  type Stored,
+  type StoredRecord,
 } from '../../history/records.ts';
 import type * as z from 'zod';
 
@@ -81,7 +81,7 @@ export interface Catalogue extends History {
   /** When each snapshot was last marked as restored, by the store's clock. */
   readonly restored: ReadonlyMap<string, Date>;
   /** The key of an object that may hide the whole folder from listings. It is looked for only if nothing is listed. */
-  readonly hider?: string | undefined;
+  readonly shadowingObject?: string | undefined;
 }
 
 /** The functions that read the objects of a listing. */
@@ -245,7 +245,7 @@ function splitMarked(
   for (const backup of backups) {
     const { key, finished } = backup;
     const stored = objects.get(key)?.modified ?? finished;
-    const mark = markOf(key, objects);
+    const mark = findDamageMark(key, objects);
     if (mark === undefined) usable.push(backup);
     else marked.push({ key, reason: 'damaged', failure: markedFailure(key), stored, backup, mark });
   }
@@ -266,7 +266,7 @@ export function markedBackups(unusable: readonly Unusable[]): ListedBackup[] {
 /** Reads the JSON in a small object. Returns undefined if the object is invalid, or cannot be read. */
 export type ReadJson = <T>(key: string, schema: z.ZodType<T>) => Promise<T | undefined>;
 
-type Read = <T>(key: string, schema: z.ZodType<T>) => Promise<Stored<T> | undefined>;
+type Read = <T>(key: string, schema: z.ZodType<T>) => Promise<StoredRecord<T> | undefined>;
 
 /** Reads the restores, acceptances and marks of breaks from the records and sidecars of a listing. */
 async function readPast(listing: Listing, backups: readonly ListedBackup[], json: ReadJson): Promise<Past> {
@@ -300,7 +300,8 @@ async function readPast(listing: Listing, backups: readonly ListedBackup[], json
 async function readRestore(key: string, read: Read): Promise<Restore[]> {
   const time = key.endsWith('.started') ? restoreTime(key) : undefined;
   const started = time && (await read(key, startedSchema));
-  const restore = time && started && restoreIn(time, started, await read(endedKey(key), endedSchema));
+  const restore =
+    time && started && restoreFromRecords(time, started, await read(endedKey(key), endedSchema));
   return restore === undefined ? [] : [restore];
 }
 
@@ -312,7 +313,9 @@ async function readAcceptance(record: string, read: Read): Promise<Acceptance[]>
 }
 
 async function readRestoreMarks(key: string, { objects }: Listing, read: Read): Promise<Marks> {
-  const replaced = await Promise.all(RECORDS.map((kind) => read(sidecarKey({ key, kind }), replacedSchema)));
+  const replaced = await Promise.all(
+    RESTORE_MARKS.map((kind) => read(sidecarKey({ key, kind }), replacedSchema)),
+  );
   const restored = objects.get(sidecarKey({ key, kind: 'restored' }));
   return {
     key,

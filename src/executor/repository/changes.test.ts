@@ -3,8 +3,8 @@ import { Bucket } from '../../simulation/store/bucket.ts';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../archive/keys.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
-import type { Changes } from './changes.ts';
-import { describeChanges, fatesIn, lastIntact } from './lost-backups.ts';
+import type { FolderChanges } from './changes.ts';
+import { describeFolderChanges, fatesIn, lastIntact } from './lost-backups.ts';
 
 const { signal } = new AbortController();
 const HOUR = 3_600_000;
@@ -16,7 +16,7 @@ async function listed(store: MemoryStore) {
   return repository;
 }
 
-const changesIn = async (store: MemoryStore): Promise<Changes> =>
+const changesIn = async (store: MemoryStore): Promise<FolderChanges> =>
   (await listed(store)).readChanges(NOW, signal);
 
 test('a backup counts as pruned from the moment that it is gone, over several runs', async () => {
@@ -102,5 +102,5 @@ test.each([
   [{ count: 1, versioned: true }, []],
   [{ count: 0 }, []],
 ] as const)('check points out overwritten and hidden backups: %j', (found, lines) => {
-  expect(describeChanges({ bytes: 0, ...found }).map(String)).toEqual(lines);
+  expect(describeFolderChanges({ bytes: 0, ...found }).map(String)).toEqual(lines);
 });

@@ -22,7 +22,7 @@ export interface ListedFolder {
 /**
  * The fields of an inventory that distinguish the deletions of `prune` from a loss, and that show overwritten backups.
  */
-export type Changes = Pick<Inventory, 'pruned' | 'overwritten' | 'versioned'>;
+export type FolderChanges = Pick<Inventory, 'pruned' | 'overwritten' | 'versioned'>;
 
 const pruneRecordSchema = z.object({
   /** How many backups earlier runs of `prune` have deleted. */
@@ -38,7 +38,11 @@ export type PruneRecord = z.output<typeof pruneRecordSchema>;
  * Reads what has changed in a folder. It sends no request unless the bucket has versions or `prune` has run, and it
  * never rejects.
  */
-export async function readChanges(folder: ListedFolder, now: Date, signal: AbortSignal): Promise<Changes> {
+export async function readChanges(
+  folder: ListedFolder,
+  now: Date,
+  signal: AbortSignal,
+): Promise<FolderChanges> {
   const { store, prefix, listing } = folder;
   const versions = store.versions?.isSeen === false ? undefined : store.versions;
   const [pruned, histories] = await Promise.all([

@@ -9,7 +9,11 @@ import type { Repository } from './repository.ts';
  * found too, so that the user sees their own error.
  * @throws {Failure} `object-missing` if no backup has the ID; `config`, with the matching keys, if several have it
  */
-export async function keyOf(repository: Repository, keyOrId: string, signal: AbortSignal): Promise<string> {
+export async function resolveShortId(
+  repository: Repository,
+  keyOrId: string,
+  signal: AbortSignal,
+): Promise<string> {
   if (!isShortId(keyOrId)) return keyOrId;
   const { prefix, url } = repository;
   const keys: string[] = [];

@@ -2,12 +2,12 @@
 import type { Inventory, ReportedBackup } from '../../api/report.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
 import type { Catalogue } from './catalogue.ts';
-import type { Changes } from './changes.ts';
+import type { FolderChanges } from './changes.ts';
 import { newestBackup } from '../../history/latest.ts';
-import { predecessorsOn } from '../../history/identity-breaks.ts';
-import { lineOf } from '../../history/line.ts';
-import { holdOf, lossOfPredecessors, type Hold } from '../../history/retention-holds.ts';
-import { judge, type LatestQuery, type Verdict } from '../../history/verdict.ts';
+import { findPredecessors } from '../../history/identity-breaks.ts';
+import { findLineage } from '../../history/lineage.ts';
+import { holdForBreaks, lossOfPredecessors, type Hold } from '../../history/retention-holds.ts';
+import { evaluateLatest, type LatestQuery, type LatestVerdict } from '../../history/verdict.ts';
 import { summarizePredecessors } from './predecessor.ts';
 import { findUnusable } from './unusable.ts';
 
@@ -15,9 +15,9 @@ import { findUnusable } from './unusable.ts';
 export interface InventoryOptions {
   /** The backup that the run has made, which shows which cluster is live. Without it, the latest backup shows that. */
   readonly made?: BackupManifest;
-  readonly changes?: Changes | undefined;
+  readonly changes?: FolderChanges | undefined;
   /** The verdict for the same query, if the run has it already. */
-  readonly verdict?: Verdict;
+  readonly verdict?: LatestVerdict;
 }
 
 /**
@@ -33,8 +33,8 @@ export function summarizeBackups(
   const unusable = findUnusable(catalogue, query);
   const own = backups.find(({ key }) => key === made?.key) ?? made;
   const earlier = own
-    ? predecessorsOn(lineOf(catalogue, own, query), own)
-    : (verdict ?? judge(catalogue, query)).predecessors;
+    ? findPredecessors(findLineage(catalogue, own, query), own)
+    : (verdict ?? evaluateLatest(catalogue, query)).predecessors;
   const predecessor = summarizePredecessors(earlier, now);
   // Archived backups and those that are marked as damaged are counted too, because they have not vanished.
   const others = catalogue.unusable.filter(({ reason, backup }) => reason === 'archived' || backup);
@@ -56,16 +56,16 @@ export function summarizeBackups(
 }
 
 /** Returns the hold that the breaks of a verdict cause. Breaks that concern only a predecessor cause none. */
-export function holdIn({ latest, breaks, predecessors }: Verdict): Hold | undefined {
+export function holdIn({ latest, breaks, predecessors }: LatestVerdict): Hold | undefined {
   const holding = breaks.filter(({ isOfPredecessor }) => isOfPredecessor !== true);
-  return latest && holdOf(holding, latest, lossOfPredecessors(predecessors, holding));
+  return latest && holdForBreaks(holding, latest, lossOfPredecessors(predecessors, holding));
 }
 
 /**
  * Returns the hold for lost data that a listing shows, unless a restore of another backup has followed. A new cluster
  * has made no backup yet, so it learns of the loss only in this way.
  */
-export function listedHold(verdict: Verdict): Hold | undefined {
+export function listedHold(verdict: LatestVerdict): Hold | undefined {
   return verdict.doubts[0]?.reason === 'EntriesLost' ? holdIn(verdict) : undefined;
 }
 
@@ -76,13 +76,17 @@ const RECENT = 5;
  * Returns the newest backups for a report, newest first. To save room, only the first has source, origin and seal keys.
  * @param origin the origin whose newest backup comes first, if it has made any
  */
-export function newestOf(backups: readonly BackupManifest[], now: Date, origin?: string): ReportedBackup[] {
+export function reportNewestBackups(
+  backups: readonly BackupManifest[],
+  now: Date,
+  origin?: string,
+): ReportedBackup[] {
   const own = backups.filter((backup) => origin !== undefined && backup.origin === origin);
   const newest = newestBackup(own, now) ?? newestBackup(backups, now);
   const others = backups.filter((backup) => backup !== newest).sort((a, b) => (a.key < b.key ? 1 : -1));
   return [...(newest === undefined ? [] : [newest]), ...others]
     .slice(0, RECENT)
-    .map(summaryOf)
+    .map(toReportedBackup)
     .map((backup, at) =>
       at === 0
         ? backup
@@ -91,7 +95,7 @@ export function newestOf(backups: readonly BackupManifest[], now: Date, origin?:
 }
 
 /** Converts a manifest into the form in which reports name a backup. */
-export function summaryOf(manifest: BackupManifest): ReportedBackup {
+export function toReportedBackup(manifest: BackupManifest): ReportedBackup {
   const { key, kind, bytes, sha256, leaderSeconds, source, origin, provenBy } = manifest;
   const [started, finished] = [manifest.started.toISOString(), manifest.finished.toISOString()];
   const { keyId, rootKeyId } = manifest.seal;

@@ -134,7 +134,7 @@ export function overwrittenMessage({ count, first }: NonNullable<Inventory['over
  * Returns the lines that `check` adds to the number of backups. The number alone would hide overwritten and deleted
  * ones.
  */
-export function describeChanges(inventory: Inventory | undefined): Words[] {
+export function describeFolderChanges(inventory: Inventory | undefined): Words[] {
   if (inventory?.overwritten !== undefined) return [warning(overwrittenMessage(inventory.overwritten))];
   if (inventory?.versioned !== true || inventory.count > 0) return [];
   return ['If backups were deleted, backup-executor list shows how to read their versions.'];

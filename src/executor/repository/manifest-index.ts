@@ -3,7 +3,7 @@ import { indexKey, indexNumber } from '../../archive/keys.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import type { Listing } from './listing.ts';
 import { isFaultOfObject } from './object-faults.ts';
-import { ignoreRefusal, readSmall, readText } from './small-objects.ts';
+import { ignoreRefusal, readSmall, readObjectText } from './small-objects.ts';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { parseJson } from '../../base/json.ts';
 import * as z from 'zod';
@@ -70,7 +70,7 @@ export class ManifestIndex {
   readonly read = async (key: string, signal: AbortSignal): Promise<string> => {
     const known = this.get(key);
     if (known !== undefined) return known;
-    const text = unindent(await readText(this.#store, key, signal));
+    const text = unindent(await readObjectText(this.#store, key, signal));
     this.set(key, text);
     return text;
   };
@@ -118,7 +118,7 @@ export class ManifestIndex {
     await forEachConcurrently(keys, async (key) => {
       const entry = this.#entries.get(key);
       if (entry === undefined || entry.isConfirmed) return;
-      const text = await this.#unlessFaulty(readText(this.#store, key, signal), key, signal);
+      const text = await this.#unlessFaulty(readObjectText(this.#store, key, signal), key, signal);
       if (text === undefined || unindent(text) !== entry.text) differing.push(key);
       else this.#entries.set(key, { ...entry, isConfirmed: true });
     });

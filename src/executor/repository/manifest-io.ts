@@ -3,7 +3,7 @@ import { Failure } from '../../base/failure.ts';
 import { isSameBackup, manifestKey } from '../../archive/keys.ts';
 import { parseManifest, type BackupManifest } from '../../archive/manifest.ts';
 import type { ObjectStore } from '../../stores/store.ts';
-import { readText, type TextReader } from './small-objects.ts';
+import { readObjectText, type TextReader } from './small-objects.ts';
 import { words } from '../../base/words.ts';
 import { about } from '../../archive/backup-names.ts';
 import { parseJson } from '../../base/json.ts';
@@ -66,7 +66,7 @@ export async function writeManifest(store: ObjectStore, manifest: BackupManifest
   } catch (error) {
     const exists = error instanceof Failure && error.code === 'object-exists';
     const written = exists
-      ? await readManifest((key) => readText(store, key, signal), manifest.key, signal)
+      ? await readManifest((key) => readObjectText(store, key, signal), manifest.key, signal)
       : undefined;
     if (written?.sha256 === manifest.sha256) return;
     throw manifestFailure(manifest.key, error);

@@ -8,7 +8,7 @@ import { acceptsBackup, backupName } from '../../history/acceptance.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { byFinish, latestBackup, newestBackup } from '../../history/latest.ts';
 import { listLosses } from '../../history/losses.ts';
-import { mayBeAccepted, type LatestQuery, type Verdict } from '../../history/verdict.ts';
+import { mayBeAccepted, type LatestQuery, type LatestVerdict } from '../../history/verdict.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
 import { byPlace, flag, joinWords, sentences, words, type Words } from '../../base/words.ts';
@@ -82,7 +82,7 @@ export function unusablePredecessorNote(
   history: Known,
   latest: ListedBackup,
   accepted: string | undefined,
-  breaks: Verdict['breaks'],
+  breaks: LatestVerdict['breaks'],
 ): Words | undefined {
   const found = unusablePredecessor(history, latest, accepted);
   if (found === undefined) return undefined;
@@ -110,7 +110,7 @@ const NAMED_LOSSES = 5;
  * @param data the words that the sentence uses for the earlier cluster's data
  */
 export function offerToAccept(
-  verdict: Pick<Verdict, 'latest' | 'doubts' | 'breaks'>,
+  verdict: Pick<LatestVerdict, 'latest' | 'doubts' | 'breaks'>,
   data: string,
 ): Words | undefined {
   const { latest, breaks } = verdict;

@@ -4,9 +4,9 @@
  */
 import type { ReportedDoubt, ReportedVerdict } from '../../api/report.ts';
 import { Failure } from '../../base/failure.ts';
-import { candidateOf, findCandidates } from '../../history/candidates.ts';
+import { toCandidate, findCandidates } from '../../history/candidates.ts';
 import { findMisdated } from '../../history/latest.ts';
-import type { LatestQuery, Verdict } from '../../history/verdict.ts';
+import type { LatestQuery, LatestVerdict } from '../../history/verdict.ts';
 import type { Catalogue } from './catalogue.ts';
 import { findUnusable, newerUnusable } from './unusable.ts';
 
@@ -14,10 +14,10 @@ import { findUnusable, newerUnusable } from './unusable.ts';
  * Returns the verdict for a report: the backup that `latest` means. If `restore` would refuse that backup, the result
  * also has the first reason and all candidates.
  */
-export function verdictOn(
+export function toReportedVerdict(
   catalogue: Catalogue,
   query: LatestQuery,
-  verdict: Verdict,
+  verdict: LatestVerdict,
 ): ReportedVerdict | undefined {
   const { latest, doubts } = verdict;
   if (latest === undefined) return reportFutureBackup(catalogue, query);
@@ -45,7 +45,7 @@ function reportFutureBackup(catalogue: Catalogue, query: LatestQuery): ReportedV
   const backup = catalogue.backups.find((listed) => listed.key === key);
   if (backup === undefined) return undefined;
   const option = { key: backup.key, backup, about: ['the newest backup, but a wrong clock has dated it'] };
-  const candidates = [candidateOf(option, backup, ['all that was written after it was really made'])];
+  const candidates = [toCandidate(option, backup, ['all that was written after it was really made'])];
   return { latest: backup.key, doubt: { reason: 'DatedInFuture' }, candidates };
 }
 

@@ -14,7 +14,7 @@ import {
   readChanges,
   deleteLeftovers,
   writePruneRecord,
-  type Changes,
+  type FolderChanges,
   type ListedFolder,
 } from './changes.ts';
 import { requireStart, readManifest, writeManifest } from './manifest-io.ts';
@@ -24,8 +24,8 @@ import { ManifestIndex } from './manifest-index.ts';
 import { isFaultOfObject } from './object-faults.ts';
 import { permissionTests, type PermissionTests } from './permissions.ts';
 import { sidecarKey, type Sidecar } from './sidecars.ts';
-import { ignoreRefusal, readText } from './small-objects.ts';
-import { findHider, listUntilShown, type StoreFolder } from './unlisted.ts';
+import { ignoreRefusal, readObjectText } from './small-objects.ts';
+import { findObjectShadowingPrefix, listUntilShown, type StoreFolder } from './unlisted.ts';
 
 /**
  * How much of a snapshot {@link Repository.check} reads. `full` reads all of it, and `start` only its start.
@@ -141,7 +141,7 @@ export class Repository implements AsyncDisposable {
 
   /** Reads the manifest of a backup from the store, never from the index. Returns undefined if there is none. */
   readManifest(key: string, signal: AbortSignal): Promise<BackupManifest | undefined> {
-    return readManifest((name) => readText(this.#store, name, signal), key, signal);
+    return readManifest((name) => readObjectText(this.#store, name, signal), key, signal);
   }
 
   /** Lists the objects below any prefix of the target, for a search that needs no manifests. */
@@ -154,7 +154,7 @@ export class Repository implements AsyncDisposable {
 
   /** Reads the text of a manifest or sidecar from the store, never from the index. */
   readText(key: string, signal: AbortSignal): Promise<string> {
-    return readText(this.#store, key, signal);
+    return readObjectText(this.#store, key, signal);
   }
 
   /** Whether an object exists at this moment. */
@@ -220,12 +220,14 @@ export class Repository implements AsyncDisposable {
       exists: (key) => this.exists(key, signal),
       isFaultOfObject: (error, key) => this.isFaultOfObject(error, key, signal),
     });
-    return listing.objects.size > 0 ? catalogue : { ...catalogue, hider: await this.findHider(signal) };
+    return listing.objects.size > 0
+      ? catalogue
+      : { ...catalogue, shadowingObject: await this.findObjectShadowingPrefix(signal) };
   }
 
   /** Returns the key of an object that may hide the whole folder from listings, if there is one. */
-  findHider(signal: AbortSignal): Promise<string | undefined> {
-    return findHider(this.#folder, signal);
+  findObjectShadowingPrefix(signal: AbortSignal): Promise<string | undefined> {
+    return findObjectShadowingPrefix(this.#folder, signal);
   }
 
   async #list(signal: AbortSignal, stored?: string): Promise<Listing> {
@@ -344,7 +346,7 @@ export class Repository implements AsyncDisposable {
   }
 
   /** Reads what `prune` has deleted and what was overwritten, as of the last {@link list}. Never rejects. */
-  readChanges(now: Date, signal: AbortSignal): Promise<Changes> {
+  readChanges(now: Date, signal: AbortSignal): Promise<FolderChanges> {
     return readChanges(this.#listed, now, signal);
   }
 

@@ -3,9 +3,9 @@ import { asFailure, Failure, sentence, type FailureCode } from '../../base/failu
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../archive/keys.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
-import { backupsToTry, selectBackup, LATEST, type BackupSelector } from './select.ts';
-import { historyOf, type MarkedBackup } from '../../history/testing/past.ts';
-import { judge, type LatestQuery } from '../../history/verdict.ts';
+import { backupsToTry, selectBackup, LATEST, type BackupQuery } from './select.ts';
+import { historyWithMarks, type MarkedBackup } from '../../history/testing/past.ts';
+import { evaluateLatest, type LatestQuery } from '../../history/verdict.ts';
 import { summarizePredecessors } from './predecessor.ts';
 import { ago, backup, NOW, LOCATION, repositoryIn, storeWith } from '../testing/backups.ts';
 import { findUnusable } from './unusable.ts';
@@ -51,10 +51,10 @@ test.each(['store-forbidden', 'store-failed'] as const)(
 
 const HOUR = 3_600_000;
 const signal = new AbortController().signal;
-const selector: BackupSelector = { wanted: LATEST, now: NOW, withoutManifest: false };
+const selector: BackupQuery = { wanted: LATEST, now: NOW, withoutManifest: false };
 
 /** The key that is selected, or the failure as people read it. */
-function outcome(store: MemoryStore, changes: Partial<BackupSelector> = {}): Promise<string> {
+function outcome(store: MemoryStore, changes: Partial<BackupQuery> = {}): Promise<string> {
   return selectBackup(repositoryIn(store), { ...selector, ...changes }, signal).then(
     ({ key }) => key,
     (error: unknown) => sentence(asFailure(error)),
@@ -230,7 +230,7 @@ test.each(['the same', 'a later'])(
 );
 
 const findPredecessor = (backups: readonly MarkedBackup[], query: LatestQuery) =>
-  summarizePredecessors(judge(historyOf(backups), query).predecessors, query.now);
+  summarizePredecessors(evaluateLatest(historyWithMarks(backups), query).predecessors, query.now);
 
 /** The mark of 0.2.0 for a restore right after a backup. */
 function markReplaced({ bucket }: MemoryStore, last: BackupManifest, { key, cluster }: BackupManifest): void {

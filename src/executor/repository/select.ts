@@ -3,24 +3,24 @@ import type { ReportedVerdict } from '../../api/report.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
-import { isOrdinary, type ListedBackup } from '../../history/backup.ts';
+import { canBeLatest, type ListedBackup } from '../../history/backup.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
 import {
   doubtsOfRestores,
-  judge,
+  evaluateLatest,
   messagesBesidesPredecessors,
   type Doubt,
   type LatestQuery,
-  type Verdict,
+  type LatestVerdict,
 } from '../../history/verdict.ts';
 import { isAfter, openRestores, type History } from '../../history/history.ts';
 import { sharesNoMember } from '../../history/raft-log.ts';
-import { keyOf } from './find-by-id.ts';
+import { resolveShortId } from './find-by-id.ts';
 import { findMisdated, latestBackup, misdatedMessage } from '../../history/latest.ts';
 import { overwrittenMessage } from './lost-backups.ts';
 import { missingManifest } from './manifest-io.ts';
 import { ambiguousMessage, latestOfEach, offerToAccept, unusablePredecessorNote } from './predecessor.ts';
-import { LatestRefused, verdictOn } from './reported-verdict.ts';
+import { LatestRefused, toReportedVerdict } from './reported-verdict.ts';
 import type { Repository } from './repository.ts';
 import { futureBackups, mayBeRunning, newerUnusable, type BackupHistory } from './unusable.ts';
 import { requireWholeListing } from './unlisted-note.ts';
@@ -34,7 +34,7 @@ export const LATEST = 'latest';
 const NAME_ONE = words`Name the backup that you want${byPlace({ kubernetes: ' (source.key of an OpenBaoRestore)' })}.`;
 
 /** A backup that {@link selectBackup} has found. */
-export interface SelectedBackup {
+export interface ResolvedBackup {
   readonly key: string;
   /** The backup's manifest. It is absent only if `withoutManifest` allowed that, or for a snapshot file without one. */
   readonly manifest?: BackupManifest;
@@ -45,7 +45,7 @@ export interface SelectedBackup {
 }
 
 /** The options that say which backup a command wants, and how it treats doubts. */
-export interface BackupSelector extends LatestQuery {
+export interface BackupQuery extends LatestQuery {
   /** The key of an object, a short ID, or {@link LATEST}. */
   readonly wanted: string;
   /** Whether to accept a snapshot whose manifest is missing or invalid. */
@@ -63,7 +63,7 @@ export interface BackupSelector extends LatestQuery {
 }
 
 /** The next backup to try, on the way from `latest` to older backups. */
-export interface Candidate {
+export interface BackupToTry {
   readonly manifest: ListedBackup;
   /**
    * The unusable backups between this backup and the one tried before it, newest first. The caller has to report them.
@@ -79,9 +79,9 @@ export interface Candidate {
  */
 export async function selectBackup(
   repository: Repository,
-  selector: BackupSelector,
+  selector: BackupQuery,
   signal: AbortSignal,
-): Promise<SelectedBackup> {
+): Promise<ResolvedBackup> {
   if (selector.wanted !== LATEST) return selectByKey(repository, selector, signal);
   const history = await listForLatest(repository, selector, signal);
   const { manifest, skipped, doubts, verdict } = selectLatest(
@@ -114,16 +114,16 @@ export async function selectBackup(
  */
 export async function* backupsToTry(
   repository: Repository,
-  selector: BackupSelector,
+  selector: BackupQuery,
   signal: AbortSignal,
-): AsyncGenerator<Candidate> {
+): AsyncGenerator<BackupToTry> {
   if (selector.wanted !== LATEST) {
     const { manifest } = await selectByKey(repository, selector, signal);
     if (manifest !== undefined) yield { manifest, skipped: [] };
     return;
   }
   const history = await listForLatest(repository, selector, signal);
-  let next: Candidate | undefined = selectLatest(repository, history, selector);
+  let next: BackupToTry | undefined = selectLatest(repository, history, selector);
   // The search never continues with the backups of another cluster.
   const { id } = next.manifest.cluster;
   let backups = history.backups.filter(({ cluster }) => cluster.id === id);
@@ -141,7 +141,7 @@ export async function* backupsToTry(
  */
 export function notesOnOffered(history: History, offered: ListedBackup): string[] {
   const next = history.backups.find(
-    (backup) => backup.key > offered.key && isOrdinary(backup) && backup.cluster.id === offered.cluster.id,
+    (backup) => backup.key > offered.key && canBeLatest(backup) && backup.cluster.id === offered.cluster.id,
   );
   const restores = openRestores(history, offered).filter(
     (restore) => next === undefined || !isAfter(restore, next),
@@ -159,10 +159,10 @@ export function olderHint({ key }: BackupManifest, hint?: Words, name: Words = k
 
 async function selectByKey(
   repository: Repository,
-  selector: BackupSelector,
+  selector: BackupQuery,
   signal: AbortSignal,
-): Promise<SelectedBackup> {
-  const key = await keyOf(repository, selector.wanted.replace(/^\/+/, ''), signal);
+): Promise<ResolvedBackup> {
+  const key = await resolveShortId(repository, selector.wanted.replace(/^\/+/, ''), signal);
   const manifest = await repository.readManifest(key, signal).catch((error: unknown) => {
     const isInvalid = error instanceof Failure && ['not-a-backup', 'object-archived'].includes(error.code);
     // Without the permission to list, S3 reports a missing manifest as forbidden.
@@ -202,14 +202,14 @@ async function listForLatest(
 }
 
 /** Adds the Raft address of the named servers' leader, if some backup shares no member with the latest one. */
-async function withRaftAddress({ backups }: History, selector: BackupSelector): Promise<BackupSelector> {
+async function withRaftAddress({ backups }: History, selector: BackupQuery): Promise<BackupQuery> {
   const latest = latestBackup(backups, selector.now, selector);
   const isNeeded = latest !== undefined && backups.some((backup) => sharesNoMember(backup, latest));
   return isNeeded ? { ...selector, raftAddress: await selector.askRaftAddress?.() } : selector;
 }
 
 /** Returns the latest usable backup for a query, with the newer unusable backups that it skips. */
-function stepBack(history: BackupHistory, query: LatestQuery): Candidate | undefined {
+function stepBack(history: BackupHistory, query: LatestQuery): BackupToTry | undefined {
   const manifest = latestBackup(history.backups, query.now, query);
   if (manifest === undefined) return undefined;
   const skipped = newerUnusable(history, manifest, query).filter(
@@ -222,11 +222,11 @@ function stepBack(history: BackupHistory, query: LatestQuery): Candidate | undef
 function selectLatest(
   repository: Repository,
   history: Catalogue,
-  selector: BackupSelector,
-): Candidate & Required<Pick<SelectedBackup, 'doubts' | 'verdict'>> {
+  selector: BackupQuery,
+): BackupToTry & Required<Pick<ResolvedBackup, 'doubts' | 'verdict'>> {
   const found = stepBack(history, selector);
-  const evaluated = judge(history, selector);
-  const verdict = verdictOn(history, selector, evaluated);
+  const evaluated = evaluateLatest(history, selector);
+  const verdict = toReportedVerdict(history, selector, evaluated);
   if (found === undefined) throw new LatestRefused(noBackupFailure(repository, history, selector), verdict);
   const { doubts } = evaluated;
   const ambiguous =
@@ -250,9 +250,9 @@ function selectLatest(
  */
 function warnOfOthers(
   history: Catalogue,
-  found: Candidate,
-  { breaks }: Verdict,
-  selector: BackupSelector,
+  found: BackupToTry,
+  { breaks }: LatestVerdict,
+  selector: BackupQuery,
 ): void {
   const { now, warn = () => undefined } = selector;
   const note = unusablePredecessorNote(history, found.manifest, selector.accepted, breaks);
@@ -267,14 +267,14 @@ function warnOfOthers(
 }
 
 /** Returns the error for a folder in which no backup can be `latest`. */
-function noBackupFailure(repository: Repository, history: BackupHistory, selector: BackupSelector): Failure {
+function noBackupFailure(repository: Repository, history: BackupHistory, selector: BackupQuery): Failure {
   const { before } = selector;
   const unusable = newerUnusable(history, undefined, selector);
   const [newest] = unusable;
   if (newest?.reason === 'archived' || newest?.reason === 'unreadable') return newest.failure;
   const when = before === undefined ? '' : ` from before ${before.toISOString()}`;
   const where = `below ${repository.prefix} in ${repository.url}`;
-  const isTooEarly = before !== undefined && history.backups.some(isOrdinary);
+  const isTooEarly = before !== undefined && history.backups.some(canBeLatest);
   const fix = isTooEarly ? 'All backups are newer: give a later time.' : hintForEmpty(history);
   return new Failure('object-missing', `there is no backup${when} ${where}`, {
     hint:
@@ -294,8 +294,8 @@ function noBackupFailure(repository: Repository, history: BackupHistory, selecto
  */
 function predecessorFailure(
   history: Catalogue,
-  { latest, predecessors, doubts, breaks }: Verdict,
-  selector: BackupSelector,
+  { latest, predecessors, doubts, breaks }: LatestVerdict,
+  selector: BackupQuery,
 ): Failure | undefined {
   const earlier = latestOfEach(predecessors, selector);
   if (latest === undefined || earlier.length === 0) return undefined;
@@ -316,8 +316,8 @@ function predecessorFailure(
  * another cluster. `latest` is then most likely the backup of an empty successor.
  */
 function replacedClusterFailure(
-  { latest, doubts }: Verdict,
-  { ignorePredecessor, refusal }: BackupSelector,
+  { latest, doubts }: LatestVerdict,
+  { ignorePredecessor, refusal }: BackupQuery,
 ): Failure | undefined {
   const doubt = doubts.find(({ isReplaced }) => isReplaced);
   if (doubt === undefined || ignorePredecessor === true || refusal !== undefined) return undefined;
@@ -330,7 +330,7 @@ function replacedClusterFailure(
 }
 
 /** Warns about a suggested backup now, since restoring it by its key skips these checks. */
-function warnOfOffered(history: Catalogue, offered: ListedBackup, selector: BackupSelector): void {
+function warnOfOffered(history: Catalogue, offered: ListedBackup, selector: BackupQuery): void {
   for (const note of notesOnOffered(history, offered)) selector.warn?.(note);
   const newer = newerUnusable(history, offered, selector).find(
     ({ key }) => parseObjectKey(key)?.clusterId === parseObjectKey(offered.key)?.clusterId,

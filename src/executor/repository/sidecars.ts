@@ -30,7 +30,7 @@ const SIDECARS = [
 export const SIDECAR_KINDS = `${SIDECARS.join('|')}|(?:intact|damaged)-\\d+`;
 
 /** The suffixes of the marks by which 0.2.0 records a restore. */
-export const RECORDS = ['revised', 'replaced', 'replacing'] as const;
+export const RESTORE_MARKS = ['revised', 'replaced', 'replacing'] as const;
 
 /** One sidecar of the backup with this key. */
 export interface Sidecar {
@@ -75,7 +75,10 @@ export function saysDamaged(finding: Sidecar | undefined): finding is Sidecar {
  * nor replace that sidecar, so they add their later findings: `.intact-1`, `.damaged-2` and so on, without gaps. The
  * last finding counts. Without `.damaged`, no numbered finding counts.
  */
-export function markOf(key: string, objects: ReadonlyMap<string, ObjectInfo>): DamageMark | undefined {
+export function findDamageMark(
+  key: string,
+  objects: ReadonlyMap<string, ObjectInfo>,
+): DamageMark | undefined {
   let last: Sidecar | undefined;
   for (let number = 0; ; number += 1) {
     const found = findingsAt(key, number).findLast((finding) => objects.has(sidecarKey(finding)));

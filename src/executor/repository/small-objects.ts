@@ -12,7 +12,7 @@ const MAX_MANIFEST = 64 * 1024;
 export type TextReader = (key: string, signal: AbortSignal) => Promise<string>;
 
 /** Reads the text of a manifest or sidecar from the store. */
-export async function readText(store: ObjectStore, key: string, signal: AbortSignal): Promise<string> {
+export async function readObjectText(store: ObjectStore, key: string, signal: AbortSignal): Promise<string> {
   return (await readSmall(store, key, MAX_MANIFEST, signal)).toString('utf8');
 }
 

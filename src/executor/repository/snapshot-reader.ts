@@ -12,7 +12,7 @@ import { createReadStream } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { manifestKey } from '../../archive/keys.ts';
 import { parseManifest } from '../../archive/manifest.ts';
-import type { SelectedBackup } from './select.ts';
+import type { ResolvedBackup } from './select.ts';
 import { words, type Words } from '../../base/words.ts';
 import { about } from '../../archive/backup-names.ts';
 
@@ -137,7 +137,7 @@ async function* readChunks(path: string, signal: AbortSignal): AsyncGenerator<Bu
  * Selects a snapshot file on this machine, with its manifest if that was downloaded too.
  * @throws {Failure} `object-missing`; `config` for a folder or a pipe, or if the file may not be read
  */
-export async function selectFile(path: string, warn?: (warning: Words) => void): Promise<SelectedBackup> {
+export async function selectFile(path: string, warn?: (warning: Words) => void): Promise<ResolvedBackup> {
   const found = await stat(path).catch((error: unknown) => {
     throw unreadable(path, error);
   });

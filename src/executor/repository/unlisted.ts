@@ -78,8 +78,8 @@ async function isReplaced(
 /** Finds out why the store does not list an object, and returns the error with the fitting hint. */
 async function explain(folder: StoreFolder, key: string, signal: AbortSignal): Promise<Unlisted> {
   const { store, listingWait } = folder;
-  const hider = await findHider(folder, signal);
-  if (hider !== undefined) return new Unlisted(key, '', hiderHint(hider));
+  const shadowingObject = await findObjectShadowingPrefix(folder, signal);
+  if (shadowingObject !== undefined) return new Unlisted(key, '', shadowingObjectHint(shadowingObject));
   if ((await exists(store, key, signal)) === false) {
     const hint =
       'Find out what else deletes objects there, such as a lifecycle rule or a program that mirrors a folder.';
@@ -101,7 +101,7 @@ async function explain(folder: StoreFolder, key: string, signal: AbortSignal): P
  * Returns the key of an object that has the same name as the cluster's folder, or as a folder above it. MinIO lists
  * nothing below the name of such an object.
  */
-export async function findHider(
+export async function findObjectShadowingPrefix(
   { store, prefix }: Pick<StoreFolder, 'store' | 'prefix'>,
   signal: AbortSignal,
 ): Promise<string | undefined> {
@@ -118,13 +118,13 @@ export async function findHider(
 }
 
 /** Returns the hint for an object that {@link findObjectShadowingPrefix} has found. */
-export function hiderHint(key: string): string {
+export function shadowingObjectHint(key: string): string {
   return `The object ${key} has the name of a folder, and on MinIO that hides all backups below it: move that one object away.`;
 }
 
 /** Returns the hint for a folder in which no backup is listed. */
-export function hintForEmpty({ hider }: { readonly hider?: string | undefined }): Words {
-  if (hider !== undefined) return hiderHint(hider);
+export function hintForEmpty({ shadowingObject }: { readonly shadowingObject?: string | undefined }): Words {
+  if (shadowingObject !== undefined) return shadowingObjectHint(shadowingObject);
   return words`Check ${flag('path-prefix')}, ${flag('namespace')} and ${flag('cluster')}.`;
 }
 

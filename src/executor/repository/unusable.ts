@@ -9,12 +9,12 @@ import { about, nameToRestore } from '../../archive/backup-names.ts';
 import { words } from '../../base/words.ts';
 
 /** The part of a catalogue that this file needs. A snapshot that was adopted after the listing may be in both lists. */
-export type BackupHistory = Pick<Catalogue, 'backups' | 'unusable' | 'hider'>;
+export type BackupHistory = Pick<Catalogue, 'backups' | 'unusable' | 'shadowingObject'>;
 
 /** How long after an upload its run may still be verifying the snapshot and writing the manifest. */
 const MANIFEST_DUE_MS = 15 * 60_000;
 /** The time after which any run has ended. A snapshot that started longer ago and was stored just now is a copy. */
-export const LONGEST_RUN = 6 * 60 * 60_000;
+export const LONGEST_RUN_MS = 6 * 60 * 60_000;
 
 /**
  * Returns the key of the newest unusable backup that is newer than the latest usable one, for the field
@@ -28,7 +28,9 @@ export function findUnusable(history: BackupHistory, query: LatestQuery): string
 /** Whether a snapshot may lack its manifest only because its run has not ended yet. */
 export function mayBeRunning({ key, reason, stored }: Unusable, now: Date): boolean {
   const age = (time = stored): number => now.getTime() - time.getTime();
-  return reason === 'no-manifest' && age() < MANIFEST_DUE_MS && age(parseObjectKey(key)?.time) < LONGEST_RUN;
+  return (
+    reason === 'no-manifest' && age() < MANIFEST_DUE_MS && age(parseObjectKey(key)?.time) < LONGEST_RUN_MS
+  );
 }
 
 /** Returns the backups that are dated in the future, as unusable ones. They are never `latest`. */

@@ -5,7 +5,7 @@ import { clusterPrefix, endedKey, manifestKey, objectKey, startedKey } from '../
 import type { BackupManifest } from '../../archive/manifest.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
-import { contentsOf, DAY } from '../../history/testing/days.ts';
+import { contentsWith, DAY_MS } from '../../history/testing/days.ts';
 import { LOCATION } from './backups.ts';
 
 /** A store in a temporary folder, for commands. The backups of `add` have no real snapshot. */
@@ -28,12 +28,12 @@ export class Folder implements Disposable {
     engines: string,
     { server = 'prod-1', ...changes }: Partial<BackupManifest> & { readonly server?: string } = {},
   ): { readonly key: string; readonly id: string } {
-    const time = new Date(Date.now() - days * DAY);
+    const time = new Date(Date.now() - days * DAY_MS);
     const manifest = aManifest({
       bytes: 4,
       started: time,
       finished: time,
-      contents: contentsOf(engines),
+      contents: contentsWith(engines),
       raft: { index: (this.#index += 1), term: 1, members: [`${server}@${server}:8201`], membersIndex: 1 },
       source: { role: 'leader', address: `https://${server}:8200` },
       ...changes,
@@ -46,7 +46,7 @@ export class Folder implements Disposable {
 
   /** Adds the records of a confirmed restore into a server. */
   restore(days: number, restored: string, server: string): void {
-    const time = new Date(Date.now() - days * DAY);
+    const time = new Date(Date.now() - days * DAY_MS);
     const key = startedKey(clusterPrefix(LOCATION), time, 'abcdef01');
     this.put(key, JSON.stringify({ restored, time, servers: [`https://${server}:8200`] }), time);
     this.put(endedKey(key), JSON.stringify({ time, applied: true, clusterId: aManifest().cluster.id }), time);

@@ -6,15 +6,15 @@ import { aManifest } from '../../archive/testing/manifest.ts';
 import { type MarkedBackup, type RestoreMark, marksAfter, planWithMarks } from './past.ts';
 
 /** The length of a day. */
-export const DAY = 24 * 3_600_000;
+export const DAY_MS = 24 * 3_600_000;
 /** Returns the key of the backup of a day. */
-export const keyOf = (day: number): string => `ns/bao/${String(day).padStart(2, '0')}`;
+export const dayKey = (day: number): string => `ns/bao/${String(day).padStart(2, '0')}`;
 
 /** The backup of one day: its list of engines, or the fields in which it differs from the default manifest. */
 export type Day = string | Partial<MarkedBackup>;
 
 /** Returns the counts of a backup that has these engines and 36 other entries. */
-export function contentsOf(engines: string, certificates = 0): NonNullable<BackupManifest['contents']> {
+export function contentsWith(engines: string, certificates = 0): NonNullable<BackupManifest['contents']> {
   const counts = engines
     .split(' ')
     .filter(Boolean)
@@ -37,10 +37,10 @@ export function run(
   let marks: BreakMark[] = [];
   let last: RetentionPlan | undefined;
   for (const [day, each] of days.entries()) {
-    const started = new Date(day * DAY);
-    const changes = typeof each === 'string' ? { contents: contentsOf(each) } : each;
+    const started = new Date(day * DAY_MS);
+    const changes = typeof each === 'string' ? { contents: contentsWith(each) } : each;
     const verified = aManifest({
-      key: keyOf(day),
+      key: dayKey(day),
       raft: { index: day, term: 1 },
       started,
       finished: started,
@@ -53,9 +53,9 @@ export function run(
       withoutObject: [],
       addresses,
       marks,
-      accepted: accepted === undefined ? '' : keyOf(accepted),
+      accepted: accepted === undefined ? '' : dayKey(accepted),
     };
-    const plan = planWithMarks(stored, { maxCount: 2, maxAge, pinned, abandonedAfter: DAY }, started);
+    const plan = planWithMarks(stored, { maxCount: 2, maxAge, pinned, abandonedAfter: DAY_MS }, started);
     manifests = manifests.filter(({ key }) => plan.keep.some((kept) => kept.key === key));
     [last, marks] = [plan, marksAfter(plan, marks)];
   }
@@ -63,12 +63,12 @@ export function run(
 }
 
 /** Returns a list that has the same backup for several days. */
-export const times = (count: number, day: Day): Day[] => Array<Day>(count).fill(day);
+export const repeatDay = (count: number, day: Day): Day[] => Array<Day>(count).fill(day);
 
 /** Returns a pre-restore backup whose restore failed, or was not recorded. */
 export const attempt = (engines: string): Partial<MarkedBackup> => ({
   kind: 'pre-restore',
-  contents: contentsOf(engines),
+  contents: contentsWith(engines),
 });
 /** Returns a pre-restore backup with the mark by which 0.2.0 records that the backup of `day` was restored after it. */
 export const restore = (
@@ -78,7 +78,7 @@ export const restore = (
 ): Partial<MarkedBackup> => ({
   ...attempt(engines),
   replacedBy: {
-    key: keyOf(day),
+    key: dayKey(day),
     raftIndex: day,
     clusterId: aManifest().cluster.id,
     addresses: ['here'],
@@ -88,12 +88,12 @@ export const restore = (
 });
 /** A backup of the cluster's server in which engine `a` has entries again. */
 export const refilled: Day = {
-  contents: contentsOf('a:9'),
+  contents: contentsWith('a:9'),
   source: { role: 'leader', address: 'here (10.0.0.1)' },
 };
 
 /** Returns a backup from the server with this address. */
 export const from = (address: string, engines: string): Day => ({
-  contents: contentsOf(engines),
+  contents: contentsWith(engines),
   source: { role: 'leader', address },
 });

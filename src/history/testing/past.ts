@@ -11,7 +11,7 @@ export type RestoreMark = Replaced & { readonly raftIndex?: number; readonly rep
 export type MarkedBackup = ListedBackup & { readonly replacedBy?: RestoreMark | undefined };
 
 /** Returns the history of some backups, including the restores that their marks show. */
-export function historyOf(backups: readonly MarkedBackup[], past: Partial<Past> = {}): History {
+export function historyWithMarks(backups: readonly MarkedBackup[], past: Partial<Past> = {}): History {
   const marks = backups.map((backup) => {
     const { key, replacedBy: content, finished, stored = finished } = backup;
     const received = content?.time === undefined ? stored : new Date(content.time);
@@ -31,7 +31,11 @@ export type GivenBackups = Omit<StoredBackups, 'past' | 'manifests'> &
 export function planWithMarks(given: GivenBackups, policy: RetentionPolicy, now: Date): RetentionPlan {
   const { manifests, modified, restores = [], acceptances = [], marks = [] } = given;
   const stored = manifests.map((each) => ({ ...each, stored: modified?.get(each.key) }));
-  return planRetention({ ...given, past: historyOf(stored, { restores, acceptances, marks }) }, policy, now);
+  return planRetention(
+    { ...given, past: historyWithMarks(stored, { restores, acceptances, marks }) },
+    policy,
+    now,
+  );
 }
 
 /** Returns the marks that a store has after a plan was carried out. A mark that exists already is not written again. */

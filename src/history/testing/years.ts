@@ -2,13 +2,13 @@
 import type { Random } from '../../base/testing/oracle.ts';
 import { objectKey, type BackupKind } from '../../archive/keys.ts';
 import { type RetentionPlan, type RetentionPolicy } from '../retention.ts';
-import { contentsOf, DAY } from './days.ts';
+import { contentsWith, DAY_MS } from './days.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
 import { type MarkedBackup, planWithMarks } from './past.ts';
 
 /** The length of an hour. */
-export const HOUR = DAY / 24;
-const YEAR_MS = 365 * DAY;
+export const HOUR_MS = DAY_MS / 24;
+const YEAR_MS = 365 * DAY_MS;
 const LOCATION = { pathPrefix: '', namespace: 'default', cluster: 'bao', clusterId: aManifest().cluster.id };
 
 /** A generated backup, with its real time in milliseconds since 1970 and the time by the store's clock. */
@@ -91,12 +91,12 @@ export class Years {
 
   #pause(): void {
     this.events.gaps += 1;
-    this.#time += this.#random.pick([1, 3, 20, 70]) * DAY;
+    this.#time += this.#random.pick([1, 3, 20, 70]) * DAY_MS;
   }
 
   #jump(): void {
     this.events.faults += 1;
-    this.#skew = this.#random.pick([-YEAR_MS, -3 * DAY, 3 * DAY, YEAR_MS]) + this.#random.int(1, 999);
+    this.#skew = this.#random.pick([-YEAR_MS, -3 * DAY_MS, 3 * DAY_MS, YEAR_MS]) + this.#random.int(1, 999);
     for (let runs = this.#random.int(1, 30); runs > 0; runs -= 1)
       this.#backUp('scheduled', this.#skew < 0 ? 'possible' : 'none');
     const wasBehind = this.#skew < 0;
@@ -136,7 +136,7 @@ export class Years {
     const manifest = aManifest({
       key: objectKey({ ...LOCATION, kind, time: started }),
       ...{ kind, started, finished: started, raft: { index: this.all.length + 1, term: 1 } },
-      contents: contentsOf(`a:${Math.floor(this.#entries)} b:5000`),
+      contents: contentsWith(`a:${Math.floor(this.#entries)} b:5000`),
     });
     const made = { manifest, time, stored: clockOf('store'), entries: this.#entries };
     this.all.push(made);

@@ -4,7 +4,7 @@ import { Failure } from '../../base/failure.ts';
 import { printable, wrap } from '../../base/layout.ts';
 import { formatTime } from '../../base/units.ts';
 import { warning, type Words } from '../../base/words.ts';
-import { nodeIdsOf } from '../../history/candidates.ts';
+import { memberNodeIds } from '../../history/candidates.ts';
 import type { KnownBackup } from './bucket.ts';
 import type { Comparison, Difference } from './compare.ts';
 import type { RescuePlan } from './plan.ts';
@@ -24,7 +24,7 @@ const DIFFERENCES: Readonly<Record<Difference, string>> = {
   OtherCluster: '. It is of another cluster than the survivors, so the index does not show which is newer',
 };
 
-const makersOf = ({ manifest, members }: KnownBackup) => (manifest ? nodeIdsOf(manifest) : members);
+const makersOf = ({ manifest, members }: KnownBackup) => (manifest ? memberNodeIds(manifest) : members);
 
 /** Such as `the backup pdmrkwfn, made 2026-12-18 03:00:01 UTC by bao-0, has index 222`. */
 function describeBackup(backup: KnownBackup): string {

@@ -16,7 +16,7 @@ import type { Outcome } from '../../../health/job-outcome.ts';
 import { afterListing, foundNoBackup, vanishedInListing, vanishedInRun } from '../../../health/losses.ts';
 import { timesOf } from '../../../health/schedule.ts';
 import { targetUrl } from '../../../health/target.ts';
-import { hasLimit, limitsOf } from '../../../history/retention-limits.ts';
+import { hasLimit, parseLimits } from '../../../history/retention-limits.ts';
 import { isOverlapped, outcomesOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { lossEvents, predecessorEvents, runEvents } from './events.ts';
@@ -73,7 +73,7 @@ export function withLoss(
 /** What a Job has found, unless it used an earlier target. */
 function sightingOf({ report, target, ended }: Outcome, spec: ObservedBackups['spec']): Partial<Sighting> {
   const inventory = target === targetUrl(spec.target) ? report?.inventory : undefined;
-  return { inventory, ended, hasRetention: hasLimit(limitsOf(spec.retention)) };
+  return { inventory, ended, hasRetention: hasLimit(parseLimits(spec.retention)) };
 }
 
 function addBackup(

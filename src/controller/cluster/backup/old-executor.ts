@@ -2,11 +2,11 @@ import type { Finding } from '../../../api/condition.ts';
 import { hasRules, type RetentionSpec } from '../../../api/retention.ts';
 import type { BackupStatus } from '../../../health/history.ts';
 import type { Outcome } from '../../../health/job-outcome.ts';
-import { hasLimit, limitsOf } from '../../../history/retention-limits.ts';
+import { hasLimit, parseLimits } from '../../../history/retention-limits.ts';
 
 /** Whether an earlier executor is given no limit, and so keeps backups that should be deleted. */
 function needsRules(retention: RetentionSpec): boolean {
-  return hasRules(retention) && hasLimit(limitsOf(retention));
+  return hasRules(retention) && hasLimit(parseLimits(retention));
 }
 
 /** Whether a run has ignored `retention`. Its report decides, since different executors have had the same version. */

@@ -15,7 +15,7 @@ import type { GivenFlags } from '../../config/settings.ts';
 import { runMaintenance, type MaintenanceResult } from '../../maintenance/maintenance.ts';
 import { makeBackup, type BackupResult } from '../../operations/backup/backup.ts';
 import { rootKeyFailure } from '../../operations/check/root-key.ts';
-import { summaryOf } from '../../repository/inventory.ts';
+import { toReportedBackup } from '../../repository/inventory.ts';
 import { predecessorAlarm } from '../../repository/predecessor.ts';
 import { BACKUP_METRICS } from '../backup-metrics.ts';
 import {
@@ -143,7 +143,7 @@ function dataOf(
 ): CommandResult['data'] {
   return {
     backup: {
-      ...summaryOf(manifest),
+      ...toReportedBackup(manifest),
       ...(manifest.seal.rootKeyId !== undefined && { rootKeyRead: true }),
       knowsRules: true,
       raftIndex: manifest.raft.index,

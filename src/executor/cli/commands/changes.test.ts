@@ -5,7 +5,7 @@ import { readFollowed, readProgress } from '../../../api/changes.ts';
 import { manifestKey } from '../../../archive/keys.ts';
 import type { BackupManifest } from '../../../archive/manifest.ts';
 import { aManifest } from '../../../archive/testing/manifest.ts';
-import { DAY } from '../../../history/testing/days.ts';
+import { DAY_MS } from '../../../history/testing/days.ts';
 import type { Version } from '../../../reader/testing/kv.ts';
 import { Namespace } from '../../../reader/testing/namespace.ts';
 import { CONFIDENTIAL } from '../../../reader/testing/reading.ts';
@@ -24,7 +24,7 @@ afterEach(() => {
 });
 
 /** Backup number N is made at midnight of day N. */
-const day = (number: number): Date => new Date(Date.UTC(2026, 0, 0) + number * DAY);
+const day = (number: number): Date => new Date(Date.UTC(2026, 0, 0) + number * DAY_MS);
 const at = (number: number): string => day(number).toISOString();
 const values = (letter: string) => ({ password: CONFIDENTIAL + letter, user: 'app' });
 const [A, B, C] = [values('a'), values('b'), values('c')];
@@ -71,7 +71,7 @@ async function history(...days: readonly (Fill | readonly [Fill, Partial<BackupM
   const short = (text: string): string =>
     backups
       .reduce((rest, { id }, index) => rest.replaceAll(id, `#${index + 1}`), text)
-      .replaceAll(/2026-01-\d\d [\d:]+ UTC/g, (time) => `${(Date.parse(time) - day(0).getTime()) / DAY}`)
+      .replaceAll(/2026-01-\d\d [\d:]+ UTC/g, (time) => `${(Date.parse(time) - day(0).getTime()) / DAY_MS}`)
       .replaceAll(/\n {2}backup-executor recover \S+ --backup=(.*?) --provider.*/g, ' <- $1')
       .replaceAll(' --secret-version=', ' v');
   return {
@@ -80,7 +80,11 @@ async function history(...days: readonly (Fill | readonly [Fill, Partial<BackupM
     short,
     key: (number: number): string => backups[number - 1]?.key ?? '',
     restore: (time: number, number: number): void =>
-      folder.restore((Date.now() - day(time).getTime() - 1) / DAY, backups[number - 1]?.key ?? '', 'prod-1'),
+      folder.restore(
+        (Date.now() - day(time).getTime() - 1) / DAY_MS,
+        backups[number - 1]?.key ?? '',
+        'prod-1',
+      ),
     lines: async (...args: string[]): Promise<string[]> => {
       const { code, stdout, stderr } = await run(args.length === 0 ? undefined : args);
       expect({ code, stderr }).toMatchObject({ code: 0 });

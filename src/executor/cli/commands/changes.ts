@@ -16,7 +16,7 @@ import { namespaceIn } from '../../../recovery/kv-path.ts';
 import { routeThrough, type Route } from '../../operations/changes/backups.ts';
 import { follow, type FollowInput } from '../../operations/changes/follow.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { backupsToTry, LATEST, type BackupSelector } from '../../repository/select.ts';
+import { backupsToTry, LATEST, type BackupQuery } from '../../repository/select.ts';
 import { withAsOf } from '../as-of.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS } from '../backup-selector.ts';
@@ -108,7 +108,7 @@ function notAStore(file: string): never {
 
 async function findRoute(
   repository: Repository,
-  selector: BackupSelector,
+  selector: BackupQuery,
   since: Date | undefined,
   signal: AbortSignal,
 ): Promise<Route> {

@@ -17,7 +17,7 @@ import { checkServer } from '../../operations/check/server.ts';
 import { checkStore, type StoreCheck } from '../../operations/check/store.ts';
 import { findingOf, type Finding } from '../../operations/check/finding.ts';
 import { smallestPolicies } from '../../operations/check/iam-policy.ts';
-import { describeChanges } from '../../repository/lost-backups.ts';
+import { describeFolderChanges } from '../../repository/lost-backups.ts';
 import { CHECK_METRICS } from '../backup-metrics.ts';
 import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { checkUrls } from '../notify/check-urls.ts';
@@ -91,7 +91,7 @@ export const checkCommand: Command = {
         [
           ...reported.flatMap((each) => describeFinding(each, words`${each.what}: ${each.says}`, each.hint)),
           ...describeInventory({ ...ofStore, inventory, latest }),
-          ...describeChanges(inventory),
+          ...describeFolderChanges(inventory),
           ...describeWouldDelete(wouldDelete && isTerminal ? withIds(wouldDelete) : wouldDelete),
           ...describeProtection(protection),
           ...(hidesPolicies

@@ -1,5 +1,5 @@
 import type { RetentionPlan } from '../../../history/retention.ts';
-import { judge, mayBeAccepted, type Verdict } from '../../../history/verdict.ts';
+import { evaluateLatest, mayBeAccepted, type LatestVerdict } from '../../../history/verdict.ts';
 import { backupListing } from '../../../api/backup-rows.ts';
 import type { Choice } from '../../../api/candidates.ts';
 import type { LossList } from '../../../api/losses.ts';
@@ -15,10 +15,10 @@ import { previewPlan } from '../../maintenance/plan.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { describeForeignSnapshots, describeOtherClusters } from '../../repository/foreign-snapshots.ts';
-import { holdIn, listedHold, newestOf, summarizeBackups } from '../../repository/inventory.ts';
-import { verdictOn } from '../../repository/reported-verdict.ts';
+import { holdIn, listedHold, reportNewestBackups, summarizeBackups } from '../../repository/inventory.ts';
+import { toReportedVerdict } from '../../repository/reported-verdict.ts';
 import { LATEST_SETTINGS } from '../backup-selector.ts';
-import { hiderHint } from '../../repository/unlisted.ts';
+import { shadowingObjectHint } from '../../repository/unlisted.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command, type CommandInput } from '../command.ts';
 import { offerChoice } from '../choice.ts';
 import { flagsAmong, flagWords, nameIn } from '../command-words.ts';
@@ -65,7 +65,7 @@ export const listCommand: Command = {
     const changes = await repository.readChanges(now(), signal);
     const planning = { ...viewer, repository, catalogue, policy, signal };
     const plan = hasLimit(policy) || policy.pinned ? await previewPlan(planning) : undefined;
-    const verdict = judge(catalogue, viewer);
+    const verdict = evaluateLatest(catalogue, viewer);
     const rows = listRows(catalogue, viewer, verdict, plan);
     const refusal = plan && planRefusal(plan);
     const keptLosses = keptIn(verdict, plan);
@@ -81,14 +81,14 @@ export const listCommand: Command = {
         signal,
       )),
     ];
-    const reported = verdictOn(catalogue, viewer, verdict);
+    const reported = toReportedVerdict(catalogue, viewer, verdict);
     return {
       data: {
         inventory: summarizeBackups(catalogue, viewer, { changes, verdict }),
         verdict: reported,
         held: listedHold(verdict),
         keptLosses,
-        recent: newestOf(backups, now(), settings.origin),
+        recent: reportNewestBackups(backups, now(), settings.origin),
         latestManifest: verdict.latest,
         ...(settings.quiet !== true && { backups }),
         unusable: catalogue.unusable.map(({ key, reason }) => ({ key, reason })),
@@ -113,12 +113,12 @@ export const listCommand: Command = {
 /** @param isWide whether to look beyond the cluster's folder. A Job's location is not mistyped, and its report must not name other tenants */
 async function notesOnFolder(
   repository: Repository,
-  { hider }: Catalogue,
+  { shadowingObject }: Catalogue,
   isWide: boolean,
   signal: AbortSignal,
 ): Promise<Words[]> {
   return [
-    ...(hider === undefined ? [] : [hiderHint(hider)]),
+    ...(shadowingObject === undefined ? [] : [shadowingObjectHint(shadowingObject)]),
     ...(isWide ? await describeOtherClusters(repository, signal) : []),
     ...(await describeForeignSnapshots(repository, isWide, signal)),
   ];
@@ -126,7 +126,7 @@ async function notesOnFolder(
 
 /** The plan also knows of missing snapshots, and of a loss that only a later pre-restore backup shows. */
 function holdNote(
-  verdict: Verdict,
+  verdict: LatestVerdict,
   plan: RetentionPlan | undefined,
   { settings, flags }: CommandInput,
 ): Words[] {
@@ -137,7 +137,7 @@ function holdNote(
   return hold === undefined || isWithheld ? [] : [explainHold(hold, settings, holdsAll, flags)];
 }
 
-function keptIn({ latest, breaks }: Verdict, plan: RetentionPlan | undefined): LossList | undefined {
+function keptIn({ latest, breaks }: LatestVerdict, plan: RetentionPlan | undefined): LossList | undefined {
   return plan === undefined ? latest && listKeptLosses(breaks, latest) : plan.keptLosses;
 }
 

@@ -16,7 +16,7 @@ import { isForeignKey } from '../../../archive/keys.ts';
 import { rehearse, type RehearsalResult } from '../../operations/rehearse/rehearse.ts';
 import { summarizeBackups } from '../../repository/inventory.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { backupsToTry, LATEST, type BackupSelector } from '../../repository/select.ts';
+import { backupsToTry, LATEST, type BackupQuery } from '../../repository/select.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { candidatesOf, openSource, type BackupSource } from '../backup-source.ts';
 import {
@@ -162,14 +162,14 @@ function requireNoSecret({ knownSecret, jobName }: Settings, cause: Words): void
 }
 
 /** The metrics, and the success of a scheduled run, depend on whether a named backup is the latest. */
-function needsInventory({ wanted }: BackupSelector, { settings, options }: CommandInput): boolean {
+function needsInventory({ wanted }: BackupQuery, { settings, options }: CommandInput): boolean {
   return wanted === LATEST || settings.metricsFile !== undefined || options.scheduled === true;
 }
 
 /** What the bucket has, so that the operator can correct its history. A failed listing does not fail the rehearsal. */
 async function readInventory(
   repository: Repository | undefined,
-  selector: BackupSelector,
+  selector: BackupQuery,
   signal: AbortSignal,
 ): Promise<Inventory | undefined> {
   if (repository === undefined) return undefined;

@@ -3,13 +3,13 @@ import { messageOf, Failure } from '../../../base/failure.ts';
 import { ObjectProtected } from '../../../stores/failures.ts';
 import { ageFailure, pinFailure } from '../../maintenance/refusals.ts';
 import { previewPlan } from '../../maintenance/plan.ts';
-import { newestOf, summarizeBackups } from '../../repository/inventory.ts';
-import { verdictOn } from '../../repository/reported-verdict.ts';
+import { reportNewestBackups, summarizeBackups } from '../../repository/inventory.ts';
+import { toReportedVerdict } from '../../repository/reported-verdict.ts';
 import { PERMISSIONS, type Permission } from '../../repository/permissions.ts';
 import type { RetentionPolicy, RetentionPlan } from '../../../history/retention.ts';
 import { hasLimit } from '../../../history/retention-limits.ts';
 import {
-  judge,
+  evaluateLatest,
   mayBeAccepted,
   messagesBesidesPredecessors,
   type LatestQuery,
@@ -137,7 +137,7 @@ async function summarize(
   try {
     const catalogue = await repository.list(signal);
     const { backups, modified } = catalogue;
-    const verdict = judge(catalogue, viewer);
+    const verdict = evaluateLatest(catalogue, viewer);
     const { latest, doubts } = verdict;
     const changes = await repository.readChanges(now, signal);
     const inventory = summarizeBackups(catalogue, viewer, { changes, verdict });
@@ -147,14 +147,14 @@ async function summarize(
     return {
       inventory,
       latest: latest?.key,
-      verdict: verdictOn(catalogue, viewer, verdict),
+      verdict: toReportedVerdict(catalogue, viewer, verdict),
       doubts: messagesBesidesPredecessors({
         ...verdict,
         doubts: doubts.filter(({ reason }) => reason !== 'OtherCluster'),
       }),
       // Further losses have to be listed with the offer, which `list` does.
       mayBeAccepted: mayBeAccepted(verdict) && verdict.breaks.every(({ kind }) => kind === 'OtherCluster'),
-      recent: newestOf(backups, now, origin),
+      recent: reportNewestBackups(backups, now, origin),
       wouldDelete: plan && wouldDeleteOf(plan),
       findings: [
         ...latestFindings(catalogue, latest, inventory.unusable),

@@ -4,13 +4,13 @@ import { sameLocation } from '../../../api/target-location.ts';
 import { checkPrefix, parseObjectKey } from '../../../archive/keys.ts';
 import { backupName } from '../../../history/acceptance.ts';
 import { restoredSince } from '../../../history/history.ts';
-import { lineOf } from '../../../history/line.ts';
+import { findLineage } from '../../../history/lineage.ts';
 import { isStoreFull } from '../../../stores/failures.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import type { Catalogue, Unusable } from '../../repository/catalogue.ts';
 import { latestBackup } from '../../../history/latest.ts';
 import { isDamage } from '../../repository/object-faults.ts';
-import { judge } from '../../../history/verdict.ts';
+import { evaluateLatest } from '../../../history/verdict.ts';
 import { offerToAccept, summarizePredecessors, unusablePredecessor } from '../../repository/predecessor.ts';
 import { hintForEmpty } from '../../repository/unlisted.ts';
 import { mayBeRunning, newerUnusable } from '../../repository/unusable.ts';
@@ -102,12 +102,12 @@ interface Done {
 }
 
 /** An empty source is more likely a wrong setting than nothing to do. */
-function requireBackups({ source }: CopyInput, { backups, unusable, hider }: Catalogue): void {
+function requireBackups({ source }: CopyInput, { backups, unusable, shadowingObject }: Catalogue): void {
   if (backups.length > 0) return;
   throw (
     unusable.at(-1)?.failure ??
     new Failure('object-missing', `there is no backup below ${source.prefix} in ${source.url}`, {
-      hint: hintForEmpty({ hider }),
+      hint: hintForEmpty({ shadowingObject }),
     })
   );
 }
@@ -186,7 +186,7 @@ function incompletePredecessor(run: Run): [string, Failure][] {
 }
 
 function predecessorFailure({ from, now, origin, accepted }: Run, cause: Failure): Failure {
-  const verdict = judge(from, { now, origin, accepted });
+  const verdict = evaluateLatest(from, { now, origin, accepted });
   const hint = sentences(
     'Keep it: the later backups may be of an empty cluster. Make it usable in the source.',
     offerToAccept(verdict, 'its data'),
@@ -260,7 +260,7 @@ function isLastOfPredecessor(run: Run, key: string): boolean {
 }
 
 function predecessorsInSource({ from, now, origin, accepted }: Run): readonly ListedBackup[] {
-  return judge(from, { now, origin, accepted }).predecessors;
+  return evaluateLatest(from, { now, origin, accepted }).predecessors;
 }
 
 /**
@@ -290,6 +290,6 @@ function hasOwnData({ from, now, origin, accepted }: CopyPlanning, key: string):
   const isKept = from.sidecars.has(sidecarKey({ key, kind: 'keep' }));
   const latest = latestBackup(from.backups, now, { origin });
   if (latest === undefined) return isKept;
-  const isGivenUp = backupName(key) < backupName(lineOf(from, latest, { accepted }).accepted ?? '');
+  const isGivenUp = backupName(key) < backupName(findLineage(from, latest, { accepted }).accepted ?? '');
   return (isKept && !isGivenUp) || restoredSince(from, latest, [{ key }]).has(key);
 }

@@ -2,7 +2,7 @@ import { expect, jest, test } from '@jest/globals';
 import { Failure } from '../../../base/failure.ts';
 import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import type { Limits } from '../../../history/retention-limits.ts';
-import { judge } from '../../../history/verdict.ts';
+import { evaluateLatest } from '../../../history/verdict.ts';
 import { previewPlan } from '../../maintenance/plan.ts';
 import { addBackup, ago, repositoryIn, snapshotsIn } from '../../testing/backups.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../../testing/copies.ts';
@@ -28,7 +28,7 @@ async function restorable() {
 
 /** The backup that `latest` names first as restored. */
 async function lastRestoredIn(store: MemoryStore): Promise<string | undefined> {
-  return judge(await repositoryIn(store).list(signal), { now: ago(0) }).doubts[0]?.alternative;
+  return evaluateLatest(await repositoryIn(store).list(signal), { now: ago(0) }).doubts[0]?.alternative;
 }
 
 test.each([false, true])('the copy names the last of many restores; unconfirmed: %s', async (isPending) => {

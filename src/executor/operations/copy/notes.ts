@@ -1,6 +1,6 @@
 import type { Failure } from '../../../base/failure.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
-import { judge } from '../../../history/verdict.ts';
+import { evaluateLatest } from '../../../history/verdict.ts';
 import { futureBackups, mayBeRunning } from '../../repository/unusable.ts';
 import { keyBelow, type CopyPlanning } from './plan.ts';
 import type { Ends } from './records.ts';
@@ -57,7 +57,7 @@ function incompleteNote({ from, to, prefix, now }: Run, skipped: Skipped): strin
 
 /** Until the next backup, only a restored one has the live data. */
 function restoreNotes({ from, to, prefix, now, origin }: Run): string[] {
-  const { doubts } = judge(from, { now, origin });
+  const { doubts } = evaluateLatest(from, { now, origin });
   const keys = new Set([...from.backups, ...to.backups].map(({ key }) => keyBelow(prefix, key)));
   const advice = 'make a new backup, and copy again';
   return doubts.flatMap(({ alternative = '', ...doubt }) => {

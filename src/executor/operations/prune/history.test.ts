@@ -8,7 +8,7 @@ import { readState } from '../../../archive/testing/read-state.ts';
 import { runMaintenance, type MaintenanceResult } from '../../maintenance/maintenance.ts';
 import { formatIndex, parseIndex } from '../../repository/manifest-index.ts';
 import { listObjects } from '../../repository/listing.ts';
-import { LATEST, selectBackup, type BackupSelector } from '../../repository/select.ts';
+import { LATEST, selectBackup, type BackupQuery } from '../../repository/select.ts';
 import { readSmall } from '../../repository/small-objects.ts';
 import { ago, backup, emptyStore, LOCATION, NOW, repositoryIn } from '../../testing/backups.ts';
 import { prune, type PruneResult } from './prune.ts';
@@ -64,7 +64,7 @@ class Bucket {
   }
 
   /** What `restore latest` asks of the store. */
-  async restore(changes: Partial<BackupSelector> = {}): Promise<string> {
+  async restore(changes: Partial<BackupQuery> = {}): Promise<string> {
     const repository = repositoryIn(this.store);
     const selector = { wanted: LATEST, now: NOW, withoutManifest: false, ...changes };
     const { key } = await selectBackup(repository, selector, signal);

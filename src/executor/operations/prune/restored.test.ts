@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../../archive/keys.ts';
 import { previewPlan } from '../../maintenance/plan.ts';
-import { judge } from '../../../history/verdict.ts';
+import { evaluateLatest } from '../../../history/verdict.ts';
 import { ago, backup, LOCATION, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
 import { planWithMarks } from '../../../history/testing/past.ts';
 
@@ -14,7 +14,9 @@ function recordOf({ key, cluster }: ReturnType<typeof backup>) {
 }
 
 async function alternativesIn(store: MemoryStore): Promise<unknown[]> {
-  return judge(await repositoryIn(store).list(signal), { now: NOW }).doubts.map((doubt) => doubt.alternative);
+  return evaluateLatest(await repositoryIn(store).list(signal), { now: NOW }).doubts.map(
+    (doubt) => doubt.alternative,
+  );
 }
 
 async function deletedIn(store: MemoryStore): Promise<string[]> {

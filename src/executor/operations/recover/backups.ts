@@ -2,22 +2,22 @@ import { Failure } from '../../../base/failure.ts';
 import { parseObjectKey } from '../../../archive/keys.ts';
 import type { BackupManifest } from '../../../archive/manifest.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
-import { isOrdinary, type ListedBackup } from '../../../history/backup.ts';
+import { canBeLatest, type ListedBackup } from '../../../history/backup.ts';
 import { isAfter, type History } from '../../../history/history.ts';
-import { judge } from '../../../history/verdict.ts';
+import { evaluateLatest } from '../../../history/verdict.ts';
 import { wasTest } from '../../../history/earlier-releases.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { backupsToTry, LATEST, type BackupSelector, type Candidate } from '../../repository/select.ts';
+import { backupsToTry, LATEST, type BackupQuery, type BackupToTry } from '../../repository/select.ts';
 import { words } from '../../../base/words.ts';
 import { problemOf } from '../../../archive/backup-names.ts';
 
 /** The selected backup, all before it if that is the latest, and then `fallback` or else those that retention keeps for their data. */
 export async function* backupsToSearch(
   repository: Repository,
-  selector: BackupSelector,
+  selector: BackupQuery,
   fallback: string | undefined,
   signal: AbortSignal,
-): AsyncGenerator<Candidate> {
+): AsyncGenerator<BackupToTry> {
   const seen = new Set<string>();
   let latest: BackupManifest | undefined;
   let oldest: BackupManifest | undefined;
@@ -41,7 +41,7 @@ export async function* backupsToSearch(
 /** Candidates name only the unusable backups that are newer than they are. */
 function warnOfOlderUnusable(
   catalogue: Catalogue | undefined,
-  { warn }: BackupSelector,
+  { warn }: BackupQuery,
   oldest: BackupManifest | undefined,
 ): void {
   if (catalogue === undefined || oldest === undefined) return;
@@ -56,11 +56,11 @@ function warnOfOlderUnusable(
 
 function keptForData(
   catalogue: Catalogue | undefined,
-  selector: BackupSelector,
+  selector: BackupQuery,
   latest: BackupManifest | undefined,
 ): BackupManifest[] {
   if (catalogue === undefined || selector.before !== undefined || latest === undefined) return [];
-  const keys = new Set(judge(catalogue, selector).breaks.flatMap(({ withData }) => withData));
+  const keys = new Set(evaluateLatest(catalogue, selector).breaks.flatMap(({ withData }) => withData));
   // Never continue with the backups of a predecessor.
   return catalogue.backups
     .filter(({ key, cluster }) => keys.has(key) && cluster.id === latest.cluster.id)
@@ -70,7 +70,7 @@ function keptForData(
 /** Key of the newest pre-restore backup of an origin. `latest` and `--before` never select those. */
 export async function findPreRestore(
   repository: Repository,
-  { wanted, origin }: BackupSelector,
+  { wanted, origin }: BackupQuery,
   signal: AbortSignal,
   mayHave: (backup: BackupManifest) => boolean = () => true,
 ): Promise<string | undefined> {
@@ -90,7 +90,7 @@ export async function findPreRestore(
 /** Whether a restore came between a backup and the last ordinary one before it. */
 function followsRestore({ backups, restores }: History, backup: ListedBackup): boolean {
   const last = backups.findLast(
-    (each) => isOrdinary(each) && each.origin === backup.origin && each.key < backup.key,
+    (each) => canBeLatest(each) && each.origin === backup.origin && each.key < backup.key,
   );
   return restores.some(
     (each) => (last === undefined || isAfter(each, last)) && !isAfter(each, backup) && !wasTest(each, backup),

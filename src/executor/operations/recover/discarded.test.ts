@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { historyOf, type MarkedBackup } from '../../../history/testing/past.ts';
+import { historyWithMarks, type MarkedBackup } from '../../../history/testing/past.ts';
 import { backup } from '../../testing/backups.ts';
 import { rollbackOf } from './discarded.ts';
 
-const rollbackIn = (backups: MarkedBackup[], key: string) => rollbackOf(historyOf(backups), key);
+const rollbackIn = (backups: MarkedBackup[], key: string) => rollbackOf(historyWithMarks(backups), key);
 const SERVER = 'https://bao:8200';
 const numbered = (number: number): MarkedBackup => backup((10 - number) * 3_600_000);
 

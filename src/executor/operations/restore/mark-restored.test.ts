@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../../archive/keys.ts';
-import { judge } from '../../../history/verdict.ts';
+import { evaluateLatest } from '../../../history/verdict.ts';
 import { applyPlan } from '../../maintenance/apply-plan.ts';
 import { planFor } from '../../maintenance/plan.ts';
 import { selectBackup } from '../../repository/select.ts';
@@ -134,7 +134,7 @@ test('a mark is copied although another origin has made a backup since', async (
   mark(from, keys[0], 4 * HOUR);
   await addBackup(from, 3 * HOUR, 200, { origin: 'staging' });
   await copy({}, { origin: 'production' });
-  const verdict = judge(await repositoryIn(to).list(signal), { now: NOW, origin: 'production' });
+  const verdict = evaluateLatest(await repositoryIn(to).list(signal), { now: NOW, origin: 'production' });
   expect(verdict).toMatchObject({
     latest: { key: own },
     doubts: [{ alternative: keys[0] }, { reason: 'OtherOrigin' }],

@@ -5,10 +5,10 @@ import { formatBytes, formatDuration } from '../../../base/units.ts';
 import type { VerifiedArchive } from '../../../archive/archive.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
 import type { Misfit } from '../../../archive/fit.ts';
-import { isOfOperator } from '../../../history/backup.ts';
+import { hasOperatorOrigin } from '../../../history/backup.ts';
 import { isFromElsewhere } from '../../../history/addresses.ts';
 import type { Absentees } from '../../../openbao/membership.ts';
-import type { SelectedBackup } from '../../repository/select.ts';
+import type { ResolvedBackup } from '../../repository/select.ts';
 import { words, flag, joinWords, paragraph, type Words } from '../../../base/words.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 
@@ -30,7 +30,7 @@ export interface RestorePlan {
   readonly absentees: Absentees;
   /** What a person has to do on each server afterwards, and in words the same with the steps for the keys. */
   readonly steps: { readonly kinds: readonly RestoreStep[]; readonly lines: readonly string[] };
-  readonly backup: SelectedBackup;
+  readonly backup: ResolvedBackup;
   /** Its manifest, or what stands in for that. */
   readonly facts: BackupFacts;
   readonly archive: VerifiedArchive;
@@ -99,13 +99,13 @@ export function cloneWarning(
   addresses: readonly string[],
 ): Words | undefined {
   const { key, manifest } = backup;
-  if (manifest === undefined || isOfOperator(manifest) || manifest.cluster.id !== target.clusterId)
+  if (manifest === undefined || hasOperatorOrigin(manifest) || manifest.cluster.id !== target.clusterId)
     return undefined;
   if (!isFromElsewhere(manifest, addresses)) return undefined;
   return words`backup ${nameOf(key)} was read from ${manifest.source?.address ?? ''}, which ${flag('address')} does not name. If that is a clone of this cluster, more is lost than its age suggests`;
 }
 
-function lossOf({ clusterId }: RestoreTarget, { manifest }: SelectedBackup): string {
+function lossOf({ clusterId }: RestoreTarget, { manifest }: ResolvedBackup): string {
   if (manifest === undefined) return 'everything that is not in the backup';
   return manifest.cluster.id === clusterId
     ? `everything written since ${manifest.started.toISOString()}`

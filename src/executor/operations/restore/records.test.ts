@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { Failure } from '../../../base/failure.ts';
-import { judge } from '../../../history/verdict.ts';
+import { evaluateLatest } from '../../../history/verdict.ts';
 import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { addBackup, ago, emptyStore, NOW, repositoryIn, snapshotsIn } from '../../testing/backups.ts';
 import { HOUR, signal, stores, writes } from '../../testing/copies.ts';
@@ -29,7 +29,7 @@ async function bucket() {
 }
 
 async function doubtsIn(store: MemoryStore): Promise<string[]> {
-  const { doubts } = judge(await repositoryIn(store).list(signal), { now: NOW });
+  const { doubts } = evaluateLatest(await repositoryIn(store).list(signal), { now: NOW });
   return doubts.map((doubt) => doubt.alternative ?? doubt.reason);
 }
 

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { posix } from 'node:path';
-import { isOrdinary } from '../../../history/backup.ts';
+import { canBeLatest } from '../../../history/backup.ts';
 import { backupShowingTakeOver } from '../../../history/breaks.ts';
 import { EMPTY_PAST, openRestores, type History } from '../../../history/history.ts';
-import { newlyAccepted } from '../../../history/line.ts';
+import { newlyAccepted } from '../../../history/lineage.ts';
 import type { Ended, Started } from '../../../history/records.ts';
 import { endedKey, startedKey } from '../../../archive/keys.ts';
 import { storeAcceptance } from '../../repository/acceptances.ts';
@@ -74,7 +74,7 @@ export async function startRecord(
   return {
     takesOver,
     replaced: { key: last?.key, isStale: openRestores(history, last).length > 0 },
-    isInCopy: backups.findLast(isOrdinary)?.firstStored !== undefined,
+    isInCopy: backups.findLast(canBeLatest)?.firstStored !== undefined,
     end: (ended, stop) =>
       repository
         .add(endedKey(key), JSON.stringify({ ...ended, time: later(ended.time) }), stop)

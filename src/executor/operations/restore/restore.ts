@@ -30,7 +30,7 @@ import {
 } from '../../../archive/fit.ts';
 import { requireDescribed } from '../../../archive/manifest.ts';
 import { verifiedBytes } from '../../../archive/verify-stream.ts';
-import type { SelectedBackup } from '../../repository/select.ts';
+import type { ResolvedBackup } from '../../repository/select.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 import { hasSealableNamespaces, keyChangesOf, wasRekeyed } from '../../inspect/key-changes.ts';
 import type { CoreEntries } from '../../inspect/snapshot-facts.ts';
@@ -43,7 +43,7 @@ import { about } from '../../../archive/backup-names.ts';
 /** What a restore works with. */
 export interface RestoreInput extends LiveKeysInput {
   readonly repository: SnapshotReader;
-  readonly backup: SelectedBackup;
+  readonly backup: ResolvedBackup;
   /** Its manifest, or what stands in for that. */
   readonly facts: BackupFacts;
   /** What decides whether it fits the servers. */

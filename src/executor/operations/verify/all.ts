@@ -26,7 +26,7 @@ const NAMED = 3;
  */
 export async function verifyAll(repository: Repository, now: Date, reading: Reading): Promise<Verdicts> {
   const { log, signal } = reading;
-  const { backups, unusable, hider } = await repository.list(signal);
+  const { backups, unusable, shadowingObject } = await repository.list(signal);
   const verdicts: Verdict[] = [];
   const listed = [...backups, ...markedBackups(unusable)];
   for (const [at, { key }] of listed.entries()) {
@@ -38,7 +38,7 @@ export async function verifyAll(repository: Repository, now: Date, reading: Read
     else verdicts.push(await verdictFromListing(repository, each, signal));
   }
   verdicts.sort(byKey);
-  return { verdicts, failure: failureOf(verdicts, repository, hider) };
+  return { verdicts, failure: failureOf(verdicts, repository, shadowingObject) };
 }
 
 /** A manifest without its snapshot is a lost backup, unless the listing saw a deletion that has ended since. */
@@ -55,13 +55,13 @@ async function verdictFromListing(
 function failureOf(
   verdicts: readonly Verdict[],
   { prefix, url }: Repository,
-  hider: string | undefined,
+  shadowingObject: string | undefined,
 ): Failure | undefined {
   const failed = verdicts.filter(isFailed);
   if (failed.length === 0) {
     if (verdicts.some(({ result }) => result === 'verified')) return undefined;
     return new Failure('object-missing', `no backup could be verified below ${prefix} in ${url}`, {
-      hint: verdicts[0]?.failure?.hintWords ?? hintForEmpty({ hider }),
+      hint: verdicts[0]?.failure?.hintWords ?? hintForEmpty({ shadowingObject }),
     });
   }
   return errorFor(failed, verdicts.length);

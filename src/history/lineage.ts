@@ -5,7 +5,7 @@
 import { posix } from 'node:path';
 import { backupName } from './acceptance.ts';
 import { isFromElsewhere, shareAddress } from './addresses.ts';
-import { isOfOperator, isOrdinary, type ListedBackup } from './backup.ts';
+import { hasOperatorOrigin, canBeLatest, type ListedBackup } from './backup.ts';
 import { impliesRestore, interrupts, wasTest } from './earlier-releases.ts';
 import { isAfter, restoredKey, type History, type Restore } from './history.ts';
 import { inOrder, sinceAccepted } from './order.ts';
@@ -25,7 +25,7 @@ export interface TakeOver {
 }
 
 /** A backup that is compared with its neighbours in a lineage, and the restores that came just before it. */
-export interface Step {
+export interface BackupInLineage {
   readonly backup: ListedBackup;
   /** The last take-over between the previous backup and this one. */
   readonly takeOver?: TakeOver | undefined;
@@ -43,7 +43,7 @@ export interface OtherRestore extends TakeOver {
 }
 
 /** What the calling command knows about the cluster, besides what is in the store. */
-export interface Viewpoint {
+export interface CallerContext {
   /** The value of the setting `acceptedBackup`. */
   readonly accepted?: string | undefined;
   /** The addresses of the cluster's servers. */
@@ -53,20 +53,20 @@ export interface Viewpoint {
 }
 
 /** The backups that lead to one backup. */
-export interface Line {
+export interface Lineage {
   /** All backups of that backup's origin, after those of the origins that it has succeeded, oldest first. */
   readonly backups: readonly ListedBackup[];
   /** The key of the last of these backups that a person has accepted. That backup may have been deleted since. */
   readonly accepted: string | undefined;
   /** The backups from the accepted one on, or all of them if none is accepted. Only these can show a break. */
-  readonly compared: readonly Step[];
+  readonly compared: readonly BackupInLineage[];
 }
 
 /**
  * Builds the lineage of `newest`. The lineage includes backups of the same origin that seem to be later than `newest`,
  * because a wrong clock must not hide any backup. It leaves out the pre-restore backups of `restore --test`.
  */
-export function lineOf(history: History, newest: ListedBackup, context: Viewpoint): Line {
+export function findLineage(history: History, newest: ListedBackup, context: CallerContext): Lineage {
   const backups = [
     ...history.backups.filter(({ key, isTest }) => key !== newest.key && isTest !== true),
     newest,
@@ -101,14 +101,14 @@ function withSucceededOrigins(
   past: Pick<History, 'acceptances'>,
 ): ListedBackup[] {
   const own = ordered.filter((backup) => backup.origin === origin);
-  const start = ordered.indexOf(own.find(isOrdinary) ?? (own.at(-1) as ListedBackup));
+  const start = ordered.indexOf(own.find(canBeLatest) ?? (own.at(-1) as ListedBackup));
   const others = ordered.slice(0, start).filter((backup) => backup.origin !== origin);
   const alive = new Set(
     ordered
-      .filter((backup, at) => isOrdinary(backup) && (at >= start || followsAccepted(backup, origin, past)))
+      .filter((backup, at) => canBeLatest(backup) && (at >= start || followsAccepted(backup, origin, past)))
       .map((backup) => backup.origin),
   );
-  const before = others.findLast((backup) => isOrdinary(backup) && !alive.has(backup.origin));
+  const before = others.findLast((backup) => canBeLatest(backup) && !alive.has(backup.origin));
   if (before === undefined) return own;
   return [
     ...withSucceededOrigins(
@@ -138,7 +138,7 @@ function followsAccepted(
 function takeOversIn(
   compared: readonly ListedBackup[],
   { backups, restores }: History,
-  { newest, addresses }: Viewpoint & { readonly newest: ListedBackup },
+  { newest, addresses }: CallerContext & { readonly newest: ListedBackup },
 ): Map<number, TakeOver> {
   const found = new Map(
     compared.flatMap((backup, at) =>
@@ -147,12 +147,12 @@ function takeOversIn(
   );
   for (const restore of restores.filter((each) => each.takesOver === true && !isAfter(each, newest))) {
     const at = compared.findLastIndex((backup) => isAfter(restore, backup)) + 1;
-    const next = compared.slice(at).find(isOrdinary) ?? compared[at];
+    const next = compared.slice(at).find(canBeLatest) ?? compared[at];
     if (next === undefined || !isOfRestoredServers(next, restore, backups, addresses)) continue;
     if (
       interrupts(
         compared.find(({ key }) => key === restore.beside),
-        compared.slice(0, at).findLast(isOrdinary),
+        compared.slice(0, at).findLast(canBeLatest),
         next,
       )
     )
@@ -171,7 +171,7 @@ function takeOversIn(
 function otherRestoresIn(
   compared: readonly ListedBackup[],
   { backups, restores }: History,
-  { addresses = [] }: Viewpoint,
+  { addresses = [] }: CallerContext,
 ): Map<number, OtherRestore[]> {
   const found = new Map<number, OtherRestore[]>();
   for (const restore of restores) {
@@ -197,7 +197,7 @@ function isOfRestoredServers(
   next: ListedBackup,
   restore: Restore,
   backups: readonly ListedBackup[],
-  addresses: Viewpoint['addresses'],
+  addresses: CallerContext['addresses'],
 ): boolean {
   const shown = backups.find(({ key }) => posix.basename(key) === restore.shownBy);
   if ((shown !== undefined && isOtherLog(shown, next)) || lacksTarget(next, restore)) return false;
@@ -209,7 +209,7 @@ function isOfRestoredServers(
  * member nor its address, and the backup's members have not changed since, so they cannot have replaced that server.
  */
 function lacksTarget(next: ListedBackup, { target, servers = [] }: Restore): boolean {
-  if (target?.raftAddress === undefined || isOfOperator(next)) return false;
+  if (target?.raftAddress === undefined || hasOperatorOrigin(next)) return false;
   const { membersIndex = Infinity } = next.raft;
   return (
     !hasMemberAt(next, target.raftAddress) &&
@@ -238,9 +238,9 @@ function confirmedBy(
 function impliedTakeOver(compared: readonly ListedBackup[], at: number): TakeOver {
   const ids = compared
     .slice(0, at)
-    .filter(isOrdinary)
+    .filter(canBeLatest)
     .map(({ cluster }) => cluster.id);
-  const id = compared.slice(at).find(isOrdinary)?.cluster.id ?? '';
+  const id = compared.slice(at).find(canBeLatest)?.cluster.id ?? '';
   return ids.includes(id) && ids.at(-1) !== id ? { clusterId: id } : {};
 }
 
@@ -256,13 +256,13 @@ export function restoresBefore({ key = '', restored }: TakeOver, limit: string):
 }
 
 /** Returns a key that sorts right after the key of a backup. */
-export const after = (key: string): string => `${key}~`;
+export const keyJustAfter = (key: string): string => `${key}~`;
 
 /**
  * Returns the compared backups from the last confirmed take-over on. Earlier backups no longer show which servers are
  * the cluster.
  */
-export function sinceTakeOver(compared: readonly Step[]): readonly Step[] {
+export function sinceTakeOver(compared: readonly BackupInLineage[]): readonly BackupInLineage[] {
   return compared.slice(
     Math.max(
       0,
