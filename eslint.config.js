@@ -1,13 +1,13 @@
 import js from '@eslint/js';
 import jsdoc from 'eslint-plugin-jsdoc';
 import tseslint from 'typescript-eslint';
-import { noImportCircles } from './scripts/import-circles.ts';
+import { noImportCycles } from './scripts/import-cycles.ts';
 
 /**
- * The rooms of src/ and what each may import besides itself.
- * The same picture stands in CONTRIBUTING.md; this table is what holds it.
+ * The modules of src/, which are its folders, and what each may import besides itself.
+ * CONTRIBUTING.md has the same table, and this one enforces it.
  */
-const ROOMS = {
+const MODULES = {
   base: [],
   api: ['base'],
   archive: ['base', 'api'],
@@ -54,7 +54,7 @@ const ROOMS = {
   ],
 };
 
-/** The folders inside a room. Each may import those before it; tests may import all. */
+/** The folders inside a module. Each may import those before it; tests may import all. */
 const LAYERS = {
   controller: ['model', 'manifests', 'openbao', 'cluster', 'restore', 'run'],
   executor: ['repository', 'maintenance', 'inspect', 'operations', 'config', 'cli'],
@@ -74,46 +74,49 @@ const LAYERS = {
   ],
 };
 
-const closedTo = (room) => [
-  ...Object.keys(ROOMS).filter((other) => other !== room && !ROOMS[room].includes(other)),
+const closedTo = (name) => [
+  ...Object.keys(MODULES).filter((other) => other !== name && !MODULES[name].includes(other)),
   'main',
 ];
 
-/** Rules that the executor shares with the other programs, in rooms that otherwise know Kubernetes. */
+/** Rules that the executor shares with the other programs, in modules that otherwise know Kubernetes. */
 const OPEN_FILES = { executor: ['health/backup-health.ts', 'seal-keys/key-file.ts'] };
 
-const roomWall = (room, open = OPEN_FILES[room] ?? []) => ({
-  regex: `^(\\.\\./)+${open.map((file) => `(?!${file}$)`).join('')}(${closedTo(room).join('|')})(/|\\.ts$)`,
-  message: `src/${room} may import ${['itself', ...ROOMS[room], ...open].join(', ')} and nothing else of ours.`,
+const moduleBoundary = (name, open = OPEN_FILES[name] ?? []) => ({
+  regex: `^(\\.\\./)+${open.map((file) => `(?!${file}$)`).join('')}(${closedTo(name).join('|')})(/|\\.ts$)`,
+  message: `src/${name} may import ${['itself', ...MODULES[name], ...open].join(', ')} and nothing else of ours.`,
 });
 
 /** The programs' tests import the simulation, so it runs the programs as bundles, and imports none of them. */
-const PROGRAMS_WALL = {
+const PROGRAMS_BOUNDARY = {
   regex: '^(\\.\\./)+(controller|executor|kubectl|provisioner|main)/',
   message: 'src/simulation may not import a program: their tests import it.',
 };
 
-const wall = (files, ...patterns) => ({ files, rules: { 'no-restricted-imports': ['error', { patterns }] } });
+const boundary = (files, ...patterns) => ({
+  files,
+  rules: { 'no-restricted-imports': ['error', { patterns }] },
+});
 
-// One wall per depth: src/openbao is open to all layers, and src/controller/openbao is not.
-const layerWalls = (room, layers) =>
+// One boundary per depth: src/openbao is open to all layers, and src/controller/openbao is not.
+const layerBoundaries = (name, layers) =>
   layers.flatMap((layer, index) =>
     [1, 2].map((depth) => ({
-      ...wall(
-        [`src/${room}/${layer}/${'*/'.repeat(depth - 1)}*.ts`],
-        room in ROOMS ? roomWall(room) : PROGRAMS_WALL,
+      ...boundary(
+        [`src/${name}/${layer}/${'*/'.repeat(depth - 1)}*.ts`],
+        name in MODULES ? moduleBoundary(name) : PROGRAMS_BOUNDARY,
         {
           regex: `^(\\.\\./){${depth}}(${[...layers.slice(index + 1), 'testing'].join('|')})/`,
-          message: `src/${room}/${layer} may import ${['itself', ...layers.slice(0, index)].join(', ')} and nothing else of src/${room}.`,
+          message: `src/${name}/${layer} may import ${['itself', ...layers.slice(0, index)].join(', ')} and nothing else of src/${name}.`,
         },
       ),
       ignores: ['**/*.test.ts', '**/testing/*.ts'],
     })),
   );
 
-const walls = [
-  ...Object.keys(ROOMS).map((room) => wall([`src/${room}/**/*.ts`], roomWall(room))),
-  ...Object.entries(LAYERS).flatMap(([room, layers]) => layerWalls(room, layers)),
+const boundaries = [
+  ...Object.keys(MODULES).map((name) => boundary([`src/${name}/**/*.ts`], moduleBoundary(name))),
+  ...Object.entries(LAYERS).flatMap(([name, layers]) => layerBoundaries(name, layers)),
   // The tree imports one way too: src/, emulators/, scripts/, integration/.
   {
     files: ['scripts/**/*.ts', 'emulators/**/*.ts'],
@@ -187,11 +190,11 @@ export default tseslint.config(
     files: ['src/{history,health,seal-keys,advice}/*.ts'],
     rules: { complexity: ['error', 15] },
   },
-  ...walls,
+  ...boundaries,
   {
     files: ['src/**/*.ts'],
-    plugins: { local: { rules: { 'no-import-circles': noImportCircles(`${import.meta.dirname}/src`) } } },
-    rules: { 'local/no-import-circles': 'error' },
+    plugins: { local: { rules: { 'no-import-cycles': noImportCycles(`${import.meta.dirname}/src`) } } },
+    rules: { 'local/no-import-cycles': 'error' },
   },
   {
     files: ['**/*.test.ts', 'integration/**/*.ts'],

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { importsIn, pathBetween } from './import-circles.ts';
+import { importsIn, pathBetween } from './import-cycles.ts';
 
 test('finds the shortest import path, or none', () => {
   const imports = new Map(Object.entries({ a: ['b'], b: ['c', 'd'], c: ['e'], d: ['a'], e: ['d'] }));

@@ -22,25 +22,25 @@ export function pathBetween(from: string, to: string, imports: Imports): string[
     for (const next of imports.get(file) ?? []) if (!before.has(next)) before.set(next, file);
   }
   if (!before.has(to)) return undefined;
-  const way = [];
-  for (let file: string | undefined = to; file !== undefined; file = before.get(file)) way.unshift(file);
-  return way;
+  const chain = [];
+  for (let file: string | undefined = to; file !== undefined; file = before.get(file)) chain.unshift(file);
+  return chain;
 }
 
 /** An ESLint rule for the files of a folder: refuses imports that lead back to the file that they are in. */
-export function noImportCircles(folder: string): Rule.RuleModule {
+export function noImportCycles(folder: string): Rule.RuleModule {
   let imports: Imports | undefined;
   return {
-    meta: { type: 'problem', schema: [], messages: { circle: 'circle of imports: {{way}}' } },
+    meta: { type: 'problem', schema: [], messages: { cycle: 'cycle of imports: {{chain}}' } },
     create: (context) => ({
       ImportDeclaration: (node) => {
         const path = String(node.source.value);
         if (!path.startsWith('.')) return;
         imports ??= importsIn(folder);
         const file = relative(folder, context.filename);
-        const way = pathBetween(join(file, '..', path), file, imports);
-        if (way === undefined) return;
-        context.report({ node, messageId: 'circle', data: { way: [file, ...way].join(' → ') } });
+        const chain = pathBetween(join(file, '..', path), file, imports);
+        if (chain === undefined) return;
+        context.report({ node, messageId: 'cycle', data: { chain: [file, ...chain].join(' → ') } });
       },
     }),
   };
