@@ -5,7 +5,7 @@
 import { addSecrets, type ManySecrets } from '../servers/many-secrets.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { Storage } from '../../src/reader/testing/storage.ts';
-import { sendSnapshot, takeSnapshot } from '../../src/sandbox/requests.ts';
+import { sendSnapshot, takeSandboxSnapshot } from '../../src/sandbox/requests.ts';
 import { rewriteBackup } from '../../src/sandbox/rewrite-backup.ts';
 import { unpackBackup } from '../../src/sandbox/unpack-backup.ts';
 
@@ -25,14 +25,17 @@ const { address, ca, token, sealKey, secrets, timeout } = JSON.parse(process.arg
 const { signal } = new AbortController();
 const node = new OpenBaoNode({ timeout, ca }, address);
 try {
-  const storage = await Storage.open(await takeSnapshot(node, token, signal), Buffer.from(sealKey, 'hex'));
+  const storage = await Storage.open(
+    await takeSandboxSnapshot(node, token, signal),
+    Buffer.from(sealKey, 'hex'),
+  );
   const before = new Map(storage.entries);
   addSecrets(storage, secrets);
   const added = storage.state(
     storage.paths().filter((path) => storage.entries.get(path) !== before.get(path)),
   );
   const tar = await Array.fromAsync(
-    rewriteBackup(unpackBackup(takeSnapshot(node, token, signal)), added, () => undefined),
+    rewriteBackup(unpackBackup(takeSandboxSnapshot(node, token, signal)), added, () => undefined),
   );
   await sendSnapshot(node, token, tar, signal);
 } finally {

@@ -3,7 +3,7 @@ import { nameOf, type ManySecrets } from '../servers/many-secrets.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { step } from '../../scripts/progress.ts';
 import { run } from '../../scripts/run.ts';
-import type { Changes } from '../../src/api/changes.ts';
+import type { PathChanges } from '../../src/api/changes.ts';
 import { measureInTurn, sandboxEnv, serverOf } from './commands.ts';
 import type { Usage } from './measure.ts';
 import { createSetup, measureExecutor, type Bench, type Executor, type Setup } from './setup.ts';
@@ -74,6 +74,6 @@ async function checkChanges(
     env,
     clearEnv: true,
   });
-  const { backups, changes } = (JSON.parse(output) as { readonly changes: Changes }).changes;
+  const { backups, changes } = (JSON.parse(output) as { readonly changes: PathChanges }).changes;
   deepStrictEqual([backups.length, changes.length], [BACKUPS, BACKUPS / BACKUPS_PER_CHANGE]);
 }

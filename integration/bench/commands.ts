@@ -18,7 +18,7 @@ export interface Command {
 }
 
 /** Milliseconds until a restored server has to serve its old data. */
-const RESTORE_TIMEOUT = 300_000;
+const RESTORE_TIMEOUT_MS = 300_000;
 
 /** All commands, those that write a backup first. */
 export function commandsOf({ executors, folder }: Bench): Command[] {
@@ -107,7 +107,7 @@ async function untilRestored(setup: Setup, restore: () => Promise<Usage>): Promi
   await server.setSecret(CANARY.name, 'changed');
   const usage = await restore();
   const start = performance.now();
-  const signal = AbortSignal.timeout(RESTORE_TIMEOUT);
+  const signal = AbortSignal.timeout(RESTORE_TIMEOUT_MS);
   while ((await server.secret(CANARY.name).catch(() => undefined)) !== CANARY.value) await sleep(50, signal);
   return { ...usage, seconds: usage.seconds + (performance.now() - start) / 1_000 };
 }

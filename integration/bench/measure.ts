@@ -14,7 +14,7 @@ export interface Usage {
 }
 
 /** Milliseconds between two samples of the memory. The kernel keeps the peak, so only the last interval can be missed. */
-const SAMPLE_INTERVAL = 25;
+const SAMPLE_INTERVAL_MS = 25;
 const TICKS_PER_SECOND = 100;
 
 /** Runs a program and discards its output. No other child of this process may end meanwhile: its CPU time would count. */
@@ -31,7 +31,7 @@ export async function measure(
   let peakBytes = 0;
   const sampler = setInterval(
     () => (peakBytes = Math.max(peakBytes, peakOf(`${child.pid}`))),
-    SAMPLE_INTERVAL,
+    SAMPLE_INTERVAL_MS,
   );
   const [code] = (await once(child, 'close').finally(() => clearInterval(sampler))) as [number | null];
   if (code !== 0)

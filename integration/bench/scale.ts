@@ -11,9 +11,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DEFAULT_AUDIENCE } from '../../src/api/audience.ts';
 import { sleep } from '../../src/base/time.ts';
-import { RESYNC_INTERVAL } from '../../src/controller/model/maintenance-schedule.ts';
+import { RESYNC_INTERVAL_MS } from '../../src/controller/model/maintenance-schedule.ts';
 import { KubeClient } from '../../src/kube/client.ts';
-import { connect } from '../../src/kube/connect.ts';
+import { connectToKubernetes } from '../../src/kube/connect.ts';
 import { Deployment, Namespace } from '../../src/kube/kinds.ts';
 import type { KubeObject, KubeManifest } from '../../src/kube/object.ts';
 import { OpenBaoClusters } from '../../src/model/clusters.ts';
@@ -34,7 +34,7 @@ const CLUSTERS_EACH = 2;
 /** What the chart allows the operator by default, in MiB. */
 const MEMORY_LIMIT = 256;
 /** Milliseconds that the figures are taken over: each cluster is reconciled once in them. */
-const MEASURED = Number(process.env.MEASURED_SECONDS ?? RESYNC_INTERVAL / 1_000) * 1_000;
+const MEASURED_MS = Number(process.env.MEASURED_SECONDS ?? RESYNC_INTERVAL_MS / 1_000) * 1_000;
 
 /** A running operator. */
 interface Operator {
@@ -72,17 +72,17 @@ async function measure(operator: Operator, clusters: number): Promise<string[]> 
     await operator.metric(/^process_cpu_seconds_total/),
   ];
   await waitForClusters(operator, clusters, 'Wait until each cluster is reconciled');
-  return step(`Measure for ${MEASURED / 1_000} s`, async () => {
+  return step(`Measure for ${MEASURED_MS / 1_000} s`, async () => {
     await sleep(60_000);
     const [requests = 0, cpu = 0] = await state();
-    await sleep(MEASURED);
+    await sleep(MEASURED_MS);
     const [requestsLater = 0, cpuLater = 0] = await state();
     const memory = await operator.metric(/^process_resident_memory_bytes/);
-    const perMinute = (requestsLater - requests) / (MEASURED / 60_000);
+    const perMinute = (requestsLater - requests) / (MEASURED_MS / 60_000);
     return [
       String(operator.connections()),
       (memory / 2 ** 20).toFixed(0),
-      (((cpuLater - cpu) / (MEASURED / 1_000)) * 100).toFixed(1),
+      (((cpuLater - cpu) / (MEASURED_MS / 1_000)) * 100).toFixed(1),
       perMinute.toFixed(0),
       (perMinute / clusters).toFixed(2),
     ];
@@ -92,13 +92,17 @@ async function measure(operator: Operator, clusters: number): Promise<string[]> 
 /** Makes namespaces with clusters, and gives the operator its rights there as the provisioner does. */
 async function fill(client: KubeClient, namespaces: number, signal: AbortSignal): Promise<void> {
   const account = RELEASE.name;
-  const grants = new Grants(client, { role: `${RELEASE.name}-tenant`, account, home: RELEASE.namespace });
+  const grants = new Grants(client, {
+    role: `${RELEASE.name}-tenant`,
+    account,
+    operatorNamespace: RELEASE.namespace,
+  });
   await step(`Make ${namespaces} namespaces`, async (at) => {
     for (let index = 0; index < namespaces; index += 1) {
       const namespace = `scale-${index}`;
       at(namespace);
       await client.apply(Namespace, { metadata: { name: namespace } }, signal);
-      await grants.settleRights(namespace, true, signal);
+      await grants.reconcileRoleBinding(namespace, true, signal);
       for (let number = 0; number < CLUSTERS_EACH; number += 1) {
         const spec = {
           nodeSelector: { nowhere: 'yes' },
@@ -209,7 +213,7 @@ async function main([count = '200']: readonly string[]): Promise<void> {
     process.env.KUBECONFIG === undefined ? await ensureCluster({ name: CLUSTER, workers: 0 }) : undefined;
   if (own !== undefined) cleanUp.defer(() => deleteCluster(own));
   const KUBECONFIG = own?.kubeconfig ?? process.env.KUBECONFIG;
-  const connection = await connect({ KUBECONFIG });
+  const connection = await connectToKubernetes({ KUBECONFIG });
   const client = new KubeClient(connection, { agent: 'bench' });
   cleanUp.defer(() => client.close());
   const helm = await ensureTool('helm');

@@ -26,7 +26,7 @@ const ENTRY_BYTES = 750;
 /** Bytes of a value that makes such an entry in KV version 1, with its key and its encryption. */
 const VALUE_BYTES = 635;
 /** Milliseconds in which a server has to load them. */
-const LOAD_TIMEOUT = 300_000;
+const LOAD_TIMEOUT_MS = 300_000;
 /** How many of the added secrets a server has to read back. */
 const SAMPLE_SIZE = 100;
 
@@ -77,12 +77,12 @@ async function loadSecrets(
     // The first write makes the engine's salt and key.
     await until('the engine takes secrets', () => writeSecret(server, secrets, 0, 1).then(() => true));
   }
-  const filling: Filling = { address, ca, token, sealKey: server.sealKey, secrets, timeout: LOAD_TIMEOUT };
+  const filling: Filling = { address, ca, token, sealKey: server.sealKey, secrets, timeout: LOAD_TIMEOUT_MS };
   await run(process.execPath, [join(import.meta.dirname, 'add-secrets.ts'), JSON.stringify(filling)]);
   await until(
     'the server has the secrets',
     () => server.read(apiPath(secrets, secrets.count - 1)),
-    LOAD_TIMEOUT,
+    LOAD_TIMEOUT_MS,
   );
   for (const number of sampleOf(secrets, SAMPLE_SIZE)) {
     const read = (await server.read(apiPath(secrets, number))) as { readonly data?: unknown };

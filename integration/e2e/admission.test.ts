@@ -10,7 +10,7 @@ import { guideExamples, merge, SMALLEST } from '../../src/api/testing/examples.t
 import { CronJob } from '../../src/kube/kinds.ts';
 import type { Kind, KubeObject, KubeManifest } from '../../src/kube/object.ts';
 import { requestFor } from '../../src/kube/request.ts';
-import { Transport } from '../../src/kube/transport.ts';
+import { KubeTransport } from '../../src/kube/transport.ts';
 import { until } from '../servers/until.ts';
 import { openKubeFixture, type KubeFixture } from './kube/fixture.ts';
 import { MEMBER_RULES } from './member-rules.ts';
@@ -36,7 +36,7 @@ const [Cluster, Restore, Tenant] = HERE.map(({ kind, plural }): Kind<KubeObject>
 }) as [Kind<KubeObject>, Kind<KubeObject>, Kind<KubeObject>];
 
 let shop: KubeFixture;
-let transport: Transport;
+let transport: KubeTransport;
 let folder: string;
 
 /** Succeeds if the API server would take this object; a field that it does not know is an error too. */
@@ -74,7 +74,7 @@ const requests = (...bodies: object[]): unknown => {
 
 beforeAll(async () => {
   shop = await openKubeFixture();
-  transport = new Transport(shop.connection, { agent: 'admission' });
+  transport = new KubeTransport(shop.connection, { agent: 'admission' });
   folder = await mkdtemp(join(tmpdir(), 'admission-'));
   // Applied by the client, which keeps all of it in an annotation of limited size.
   await kubectl('apply', CRDS);

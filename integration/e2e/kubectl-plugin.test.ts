@@ -30,7 +30,7 @@ const PLANTED = {
 };
 
 /** Milliseconds for three pods that open a backup. */
-const TIMEOUT = 600_000;
+const TIMEOUT_MS = 600_000;
 
 const space = shared(() => TestNamespace.create('plugin'));
 const s3 = shared(() => StoreInCluster.open('s3'));
@@ -180,7 +180,7 @@ test(
     expect(traces).not.toContain(value);
     expect(traces).not.toContain(token);
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test('shows the differences between two backups', async () => {
@@ -204,7 +204,7 @@ test(
     const traces = stdout + stderr + (await space().kubectl('get', 'events,jobs,pods', '--output=json'));
     for (const secret of [token, 'planted-after-the-backup']) expect(traces).not.toContain(secret);
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test('lists all backups with their IDs, which restore takes too, and leaves no Job', async () => {

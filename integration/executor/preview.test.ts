@@ -5,8 +5,8 @@ import { beforeAll, expect, test } from '@jest/globals';
 import { EFFECTS, type Preview } from '../../src/api/preview.ts';
 import { readReport } from '../../src/api/report.ts';
 import { sendOnCue, type CuedInput } from '../../src/kubectl/connection/cued-input.ts';
-import { executorInput } from '../../src/kubectl/jobs/exec-executor.ts';
-import { liveSnapshot } from '../../src/kubectl/live/snapshot.ts';
+import { executorStdin } from '../../src/kubectl/jobs/exec-executor.ts';
+import { streamLiveSnapshot } from '../../src/kubectl/live/snapshot.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { EXECUTOR } from '../bundles.ts';
 import { FaultProxy } from '../faults/proxy.ts';
@@ -129,7 +129,7 @@ async function throughPlugin(token: string, sealFlag: string) {
     namespace: '',
     signal: neverAborted,
   };
-  const { flag = '', input } = executorInput(undefined, (done) => liveSnapshot(live, done)) ?? {};
+  const { flag = '', input } = executorStdin(undefined, (done) => streamLiveSnapshot(live, done)) ?? {};
   const store = ['--provider=file', `--bucket=${harness.bucket}`, `--cluster=${CLUSTER}`];
   const args = [EXECUTOR, 'compare', '--output=json', flag, sealFlag, ...store, '--', 'latest', 'live'];
   const child = spawn(process.execPath, args, { env: {}, stdio: ['pipe', 'pipe', 'ignore'] });

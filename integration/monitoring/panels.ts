@@ -8,10 +8,12 @@ export const TILE = 'Clusters without healthy backups';
 interface Drawn {
   readonly title: string;
   readonly targets: readonly [{ readonly expr: string }];
-  readonly fieldConfig: { readonly defaults: { readonly thresholds: { readonly steps: readonly Step[] } } };
+  readonly fieldConfig: {
+    readonly defaults: { readonly thresholds: { readonly steps: readonly Threshold[] } };
+  };
 }
 
-interface Step {
+interface Threshold {
   readonly color: string;
   readonly value: number;
 }

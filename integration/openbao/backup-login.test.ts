@@ -1,13 +1,13 @@
 import { beforeEach, expect, test } from '@jest/globals';
 import { initializeStanza } from '../../src/controller/manifests/configuration.ts';
-import type { Send } from '../../src/controller/model/openbao.ts';
+import type { SendToLeader } from '../../src/controller/model/openbao.ts';
 import { backupRequests, createLogins } from '../../src/controller/openbao/admin-token.ts';
 import { checkBackupLogin } from '../../src/controller/openbao/backup-login.ts';
 import { isReadablePolicy } from '../../src/controller/openbao/operator-login.ts';
 import { findGaps } from '../../src/controller/openbao/own-objects.ts';
 import { readPolicy, type PolicyReader } from '../../src/controller/openbao/policies.ts';
 import { authority } from '../../src/base/testing/certificates.ts';
-import { OWN_AUTH_PATH, SNAPSHOT_PATH } from '../../src/model/backup-login.ts';
+import { OWN_AUTH_PATH, SNAPSHOT_POLICY_PATH } from '../../src/model/backup-login.ts';
 import { login } from '../../src/openbao/login.ts';
 import { serviceAccount, TokenIssuer, tokenIssuer } from '../servers/identities.ts';
 import { jsonOf } from '../servers/openbao-client.ts';
@@ -29,7 +29,7 @@ const KUBERNETES = { issuer: testTrust().issuer, keys: testTrust().keys };
 const SPEC = { unseal: { type: 'static', acceptKeyInSecret: false }, emergencyLogin: true };
 
 const sendWith =
-  (token: () => string): Send =>
+  (token: () => string): SendToLeader =>
   (method, path, body) =>
     active().leader.request(method, path, { token: token(), ...(body && { body }) });
 const admin = sendWith(() => active().token);
@@ -56,7 +56,7 @@ async function check(): Promise<[mount: string, reason: string, works: boolean]>
     testTimeout(),
   ).catch(() => undefined);
   const headers = { 'x-vault-token': session?.token ?? 'none' };
-  const { status } = await server().sendToLeader(SNAPSHOT_PATH, { headers });
+  const { status } = await server().sendToLeader(SNAPSHOT_POLICY_PATH, { headers });
   return [mount, finding.reason, status === 200];
 }
 

@@ -1,7 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import { sleep } from '../../src/base/time.ts';
 import type { Peer } from '../../src/controller/model/openbao.ts';
-import { stepToLead, stepToLeave, takeStep, type RaftStep } from '../../src/controller/openbao/raft.ts';
+import {
+  stepToLead,
+  stepToLeave,
+  performRaftStep,
+  type RaftStep,
+} from '../../src/controller/openbao/raft.ts';
 import { findLeader } from '../../src/openbao/leader.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../src/openbao/snapshot.ts';
@@ -20,7 +25,7 @@ async function walk(
   for (;;) {
     using active = await lead(server);
     const { leader, token } = active;
-    const step = await takeStep(
+    const step = await performRaftStep(
       (method, path, body) => leader.request(method, path, { token, body, signal }),
       next,
       async () => {

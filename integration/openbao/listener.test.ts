@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { specOf } from '../../src/api/cluster/resource.ts';
-import { serverConfiguration } from '../../src/controller/manifests/configuration.ts';
+import { memberConfiguration } from '../../src/controller/manifests/configuration.ts';
 import { namesOf } from '../../src/model/names.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 
@@ -13,7 +13,7 @@ interface Written {
 function written(listener: object): Written {
   const names = namesOf({ metadata: { name: 'bao', namespace: 'team', uid: '', generation: 1 } });
   const input = { image: 'openbao:2.6.2', members: 1, unsealKeyId: '' };
-  const configuration = serverConfiguration(names, specOf({ spec: { network: { listener } } }), input);
+  const configuration = memberConfiguration(names, specOf({ spec: { network: { listener } } }), input);
   return JSON.parse(JSON.stringify(configuration)) as Written;
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { Send } from '../../src/controller/model/openbao.ts';
+import type { SendToLeader } from '../../src/controller/model/openbao.ts';
 import { trustThisKubernetes } from '../../src/controller/openbao/token-issuer-change.ts';
 import { serviceAccount, TokenIssuer, tokenIssuer } from '../servers/identities.ts';
 import { BACKUP_ACCOUNT } from '../servers/openbao-config.ts';
@@ -15,7 +15,7 @@ const OLD = {
   jwt_validation_pubkeys: [tokenIssuer().publicKey],
 };
 
-const send: Send = async (method, path, body) => {
+const send: SendToLeader = async (method, path, body) => {
   if (method === 'GET') return { data: await server().read(path) };
   return server().write(path, body ?? {});
 };
@@ -41,7 +41,7 @@ test('INIT-5: only the logins that trusted the old Kubernetes cluster trust the 
   const same = { ...here, issuer: OLD.bound_issuer, keys: [...OLD.jwt_validation_pubkeys, fresh.publicKey] };
   expect(await trustThisKubernetes(send, same, BACKUPS)).toEqual([]);
 
-  const once: Send = (...request) =>
+  const once: SendToLeader = (...request) =>
     send(...request).then((response) =>
       request[0] === 'GET' ? response : Promise.reject(new Error('stopped')),
     );

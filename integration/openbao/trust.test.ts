@@ -4,7 +4,7 @@ import tls from 'node:tls';
 import { describe, expect, test } from '@jest/globals';
 import { responseTo, Connection } from '../../src/openbao/connection.ts';
 import { SnapshotConnection } from '../../src/openbao/snapshot-connection.ts';
-import { Transport } from '../../src/stores/common/transport.ts';
+import { StoreTransport } from '../../src/stores/common/transport.ts';
 import { Authority, authority } from '../../src/base/testing/certificates.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
@@ -63,7 +63,7 @@ describe.each(['ca', 'extraCas'])('with %s', (option) => {
 });
 
 test.each(AUTHORITIES)('a store is reached with %s as its CA', async (_what, pem, expected) => {
-  const transport = new Transport({}, { credentials: { caCert: await pem() }, timeout: 5_000 }, {});
+  const transport = new StoreTransport({}, { credentials: { caCert: await pem() }, timeout: 5_000 }, {});
   const agent = transport.agentFor({ protocol: 'https:' });
   expect(await statusOf(https.request(server().address, { agent }))).toBe(expected);
   transport.close();

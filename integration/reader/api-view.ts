@@ -2,15 +2,15 @@
 import type { Metadata, OpenedBackup, Values } from '../../src/archive/opened-backup.ts';
 import { parseExactJson } from '../../src/base/json.ts';
 import { isOlder } from '../../src/base/version.ts';
-import type { Health } from '../../src/openbao/node.ts';
+import type { ServerHealth } from '../../src/openbao/node.ts';
 
 /** Whether a server cuts the times of KV 2 to whole seconds. It stores nanoseconds. */
-function showsWholeSeconds({ product, version }: Health): boolean {
+function showsWholeSeconds({ product, version }: ServerHealth): boolean {
   return product === 'openbao' && isOlder(version, '2.4.3');
 }
 
 /** What the reader has opened, with no more digits than that server shows. */
-export function asTheApiShows(backup: OpenedBackup, server: Health): OpenedBackup {
+export function asTheApiShows(backup: OpenedBackup, server: ServerHealth): OpenedBackup {
   return {
     clusterId: backup.clusterId,
     time: backup.time,
@@ -35,7 +35,7 @@ export function asTheApiShows(backup: OpenedBackup, server: Health): OpenedBacku
 }
 
 /** The reader has OpenBao's own fields for Vault too, with their defaults. */
-function withFieldsOf<T extends object>({ product }: Health, stored: T): T {
+function withFieldsOf<T extends object>({ product }: ServerHealth, stored: T): T {
   if (product === 'openbao') return stored;
   const defaults: Record<string, unknown> = { metadata_cas_required: false, current_metadata_version: 0 };
   return Object.fromEntries(

@@ -2,8 +2,8 @@
 import { Readable } from 'node:stream';
 import type { OpenedBackup } from '../../src/archive/opened-backup.ts';
 import { sandboxBackup } from '../../src/executor/inspect/sandbox-backup.ts';
-import { OpenBaoNode, type Health } from '../../src/openbao/node.ts';
-import type { BackupInput } from '../../src/reader/read-backup.ts';
+import { OpenBaoNode, type ServerHealth } from '../../src/openbao/node.ts';
+import type { SnapshotToRead } from '../../src/reader/read-backup.ts';
 import { combineShares } from '../../src/reader/shamir.ts';
 import { KEY_ENTRIES, readCoreEntries, storedRootKeyIn } from '../../src/sandbox/core-entries.ts';
 import { send } from '../servers/http.ts';
@@ -17,7 +17,7 @@ export interface ServerKind {
 }
 
 /** A snapshot, with the seal key that the server had then. */
-export interface Snapshot extends BackupInput {
+export interface Snapshot extends SnapshotToRead {
   readonly sealKey: Buffer;
   readonly storedRootKey: Buffer;
 }
@@ -72,7 +72,7 @@ export class OracleServer implements AsyncDisposable {
   }
 
   /** Its product, version and cluster. */
-  health(): Promise<Health> {
+  health(): Promise<ServerHealth> {
     return this.#node.health();
   }
 

@@ -1,13 +1,13 @@
 /** The real servers are the reader's oracle. `ORACLE_SEED` gives them other secrets. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { UnreadableEntry, type OpenedBackup, type Scope } from '../../src/archive/opened-backup.ts';
+import { UnreadableEntry, type OpenedBackup, type ReadScope } from '../../src/archive/opened-backup.ts';
 import { forEachConcurrently } from '../../src/base/concurrently.ts';
 import { parseExactJson } from '../../src/base/json.ts';
 import { Random } from '../../src/base/testing/oracle.ts';
 import { compareContents, contentsOf, type Contents } from '../../src/executor/inspect/compare.ts';
 import { findSecret } from '../../src/executor/inspect/find-secret.ts';
 import { readFolder } from '../../src/executor/inspect/read-folder.ts';
-import type { Health } from '../../src/openbao/node.ts';
+import type { ServerHealth } from '../../src/openbao/node.ts';
 import { UnknownLayout, WrongKey } from '../../src/reader/failures.ts';
 import { decryptRootKey, type Keys } from '../../src/reader/keys.ts';
 import { readBackup } from '../../src/reader/read-backup.ts';
@@ -51,7 +51,7 @@ describe.each([
   const live = shared(() => OracleServer.start({ program, seal }));
   const random = new Random(seed);
   const agreement = new Agreement();
-  let health: Health;
+  let health: ServerHealth;
   let moments: Record<'filled' | 'changed' | 'rekeyed', Moment>;
   /** The last snapshot, the server as it was then, and what it listed. */
   let snapshot: Snapshot;
@@ -81,7 +81,7 @@ describe.each([
 
   const shown = (backup: OpenedBackup): OpenedBackup => asTheApiShows(backup, health);
 
-  async function open(scope: Scope, keys = snapshot.keys): Promise<OpenedBackup> {
+  async function open(scope: ReadScope, keys = snapshot.keys): Promise<OpenedBackup> {
     return shown((await readBackup({ ...snapshot, keys }, scope)).backup);
   }
 

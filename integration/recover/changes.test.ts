@@ -8,7 +8,7 @@ import { sleep } from '../../src/base/time.ts';
 import { changesWith } from '../../src/kubectl/commands/changes.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import type { ShownChanges } from '../../src/recovery/changes/describe.ts';
-import { failureOf } from '../../src/recovery/changes/failures.ts';
+import { changesFailure } from '../../src/recovery/changes/failures.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { EXECUTOR } from '../bundles.ts';
 import { ExecutorHarness } from '../executor/harness.ts';
@@ -169,7 +169,7 @@ describe.each([
     try {
       const live = { node, token, namespace: '', signal };
       const result = await changesWith(live, { runExecutor, log: () => undefined }, { path });
-      return failureOf(result)?.code ?? result.changes.length;
+      return changesFailure(result)?.code ?? result.changes.length;
     } catch (error) {
       return asFailure(error).code;
     } finally {

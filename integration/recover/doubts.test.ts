@@ -3,7 +3,7 @@ import { readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import type { RecoveredSecret } from '../../src/api/recovered.ts';
-import type { BackupSource, RecoverOptions } from '../../src/kubectl/commands/recover-search.ts';
+import type { ClusterBackups, RecoverOptions } from '../../src/kubectl/commands/recover-search.ts';
 import { encryptorFor } from '../../src/recovery/envelope.ts';
 import { ExecutorHarness } from '../executor/harness.ts';
 import { Folder } from '../servers/folder.ts';
@@ -50,7 +50,7 @@ async function begin(mount: string, version = '2') {
     const { exitCode, stdout, stderr } = await run(...args);
     return { exit: exitCode, output: stderr + stdout };
   };
-  const runExecutor: BackupSource['runExecutor'] = async ([command, ...args]) =>
+  const runExecutor: ClusterBackups['runExecutor'] = async ([command, ...args]) =>
     JSON.parse((await run(command, '--output=json', ...args)).stdout) as Record<string, unknown>;
   return {
     executor,
@@ -68,7 +68,7 @@ async function begin(mount: string, version = '2') {
 }
 
 /** Runs the plugin with --yes. */
-async function plugin(source: BackupSource, path: string, options: RecoverOptions) {
+async function plugin(source: ClusterBackups, path: string, options: RecoverOptions) {
   const { exit, output } = await runPlugin(
     { address: live().addresses[0] ?? '', token: admin },
     source,
@@ -128,7 +128,7 @@ test('RECOVER-7: the plugin does not write what an older executor has only warne
     ...{ backup: 'a.snap', made: '2026-12-18T03:00:00.000Z', damaged: [], destroyedVersion: 2 },
     versions: [{ version: 1, deleted: false, data: { v: 'retired' } }],
   };
-  const source: BackupSource = {
+  const source: ClusterBackups = {
     runExecutor: async ([, key = '']) => ({
       envelope: await (await encryptorFor(key.slice('--for='.length)))({ secret }),
     }),

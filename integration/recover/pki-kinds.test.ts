@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import type { RecoveredItems } from '../../src/api/recovered-items.ts';
 import type { OpenedBackup, Values } from '../../src/archive/opened-backup.ts';
 import { Failure } from '../../src/base/failure.ts';
-import { listItems, mountIn, sourceOf } from '../../src/executor/inspect/items.ts';
+import { listItems, mountIn, itemSourceOf } from '../../src/executor/inspect/items.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { readBackup } from '../../src/reader/read-backup.ts';
 import { planItems, type KnownItem } from '../../src/recovery/items/plan.ts';
@@ -32,7 +32,7 @@ async function readItems(server: OracleServer, { path }: PkiEngine) {
     readApi: (at: string) => server.request<Values>('GET', at),
   });
   const mount = mountIn('', 'mounts', [path, { type: 'pki' }]);
-  const [source, listed] = [await sourceOf(backup, mount), await listItems(backup, mount)];
+  const [source, listed] = [await itemSourceOf(backup, mount), await listItems(backup, mount)];
   const items: KnownItem[] = [];
   for (const { kind, name } of listed) items.push({ kind, name, content: await kind.read(source, name) });
   return {

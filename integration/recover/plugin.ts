@@ -1,8 +1,8 @@
 /** Runs `kubectl openbao recover` against a real server, without Kubernetes. */
 import { PassThrough } from 'node:stream';
 import { asFailure, sentence } from '../../src/base/failure.ts';
-import { recoverInto, type Outcome } from '../../src/kubectl/commands/recover-into.ts';
-import type { BackupSource, RecoverOptions } from '../../src/kubectl/commands/recover-search.ts';
+import { recoverInto, type RecoveryEnd } from '../../src/kubectl/commands/recover-into.ts';
+import type { ClusterBackups, RecoverOptions } from '../../src/kubectl/commands/recover-search.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import type { LiveServer } from '../../src/recovery/live/server.ts';
 
@@ -21,13 +21,13 @@ export interface PluginResult {
   readonly exit: number;
   /** All that it has printed, with its failure. */
   readonly output: string;
-  readonly report?: Outcome['report'];
+  readonly report?: RecoveryEnd['report'];
 }
 
 /** See the top of this file. */
 export async function runPlugin(
   { address, token }: { readonly address: string; readonly token: string },
-  source: BackupSource,
+  source: ClusterBackups,
   path: string,
   { namespace = '', atPrompt, beforeRequest, ...options }: PluginRun,
 ): Promise<PluginResult> {

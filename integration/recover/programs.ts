@@ -1,6 +1,6 @@
 /** The real executor and the plugin's code, on one server with a Shamir seal. */
 import { expect } from '@jest/globals';
-import type { BackupSource } from '../../src/kubectl/commands/recover-search.ts';
+import type { ClusterBackups } from '../../src/kubectl/commands/recover-search.ts';
 import { runExecutor, type Run } from '../executor/program.ts';
 import type { OracleServer } from '../reader/oracle-server.ts';
 import type { Folder } from '../servers/folder.ts';
@@ -86,7 +86,7 @@ export async function backUp(server: OracleServer, folder: Folder): Promise<Prog
     const { exitCode, stdout, stderr, report } = await run(line.split(' '), more);
     return { exit: exitCode, output: stderr + stdout, report };
   };
-  const source: BackupSource = {
+  const source: ClusterBackups = {
     runExecutor: async ([command, ...args]) => {
       // An older executor would refuse it.
       expect(args.filter((flag) => flag.startsWith('--to'))).toEqual([]);

@@ -5,7 +5,7 @@ import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { parseExactJson } from '../../src/base/json.ts';
 import { shellWord } from '../../src/base/shell.ts';
 import { authority } from '../../src/base/testing/certificates.ts';
-import type { BackupSource } from '../../src/kubectl/commands/recover-search.ts';
+import type { ClusterBackups } from '../../src/kubectl/commands/recover-search.ts';
 import { EXECUTOR } from '../bundles.ts';
 import { OracleServer } from '../reader/oracle-server.ts';
 import { ExecutorContainer } from '../sandbox/executor-container.ts';
@@ -327,7 +327,7 @@ describe('the plugin', () => {
     const [keys, file] = [join(folder().address, 'keys'), join(folder().address, 'role.json')];
     await writeFile(keys, server().access.keys.join('\n'));
     const flags = ['--provider=file', `--bucket=${bucket}`, '--cluster=bao', `--unseal-keys-file=${keys}`];
-    const source: BackupSource = {
+    const source: ClusterBackups = {
       runExecutor: async ([command, ...args]) => {
         const line = [pinnedNode(), EXECUTOR, command, ...flags, '--output=json', ...args];
         const script = `${line.map(shellWord).join(' ')} 2>/dev/null`;

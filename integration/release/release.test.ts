@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import packageJson from '../../package.json' with { type: 'json' };
 import { IMAGES, NATIVE_ARCHITECTURE } from '../../emulators/images.ts';
 import { appImages } from '../../scripts/app-images.ts';
-import type { Verdict } from '../../scripts/conformance/judge.ts';
+import type { PromiseState } from '../../scripts/conformance/judge.ts';
 import { readPromises } from '../../scripts/conformance/promises.ts';
 import { asJson } from '../../scripts/conformance/show.ts';
 import { buildCandidate, publish } from '../../scripts/release.ts';
@@ -56,7 +56,7 @@ const beginRun = (folder: string, checkout: () => Checkout = () => CHECKOUT, ope
 /** Writes a verdict as `make conformance` does, with the same result for each promise. */
 async function giveVerdict(
   folder: string,
-  verdict: Verdict = 'kept',
+  verdict: PromiseState = 'kept',
   change: Partial<Tested> = {},
 ): Promise<void> {
   const conformance = await beginRun(folder);

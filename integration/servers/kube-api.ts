@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { IMAGES } from '../../emulators/images.ts';
 import { run } from '../../scripts/run.ts';
 import { ensureTool } from '../../scripts/tools.ts';
-import { connect } from '../../src/kube/connect.ts';
+import { connectToKubernetes } from '../../src/kube/connect.ts';
 import type { Kind, KubeObject } from '../../src/kube/object.ts';
 import { requestFor, type ApiRequest } from '../../src/kube/request.ts';
-import { Transport } from '../../src/kube/transport.ts';
+import { KubeTransport } from '../../src/kube/transport.ts';
 import { authority } from '../../src/base/testing/certificates.ts';
 import { container, copies, publishedAddress } from './container.ts';
 
@@ -25,10 +25,10 @@ interface Resource {
 /** A real Kubernetes API server with its etcd. There is no node and no controller, so objects are only admitted and stored. */
 export class KubeApiServer implements AsyncDisposable {
   readonly #kubeconfig: string;
-  readonly #transport: Transport;
+  readonly #transport: KubeTransport;
   readonly #parts: AsyncDisposableStack;
 
-  private constructor(kubeconfig: string, transport: Transport, parts: AsyncDisposableStack) {
+  private constructor(kubeconfig: string, transport: KubeTransport, parts: AsyncDisposableStack) {
     this.#kubeconfig = kubeconfig;
     this.#transport = transport;
     this.#parts = parts;
@@ -40,7 +40,9 @@ export class KubeApiServer implements AsyncDisposable {
     const server = await startApiServer(image, { etcd: await startEtcd(parts), token, parts });
     const kubeconfig = join(parts.use(await mkdtempDisposable(join(tmpdir(), 'kube-api-'))).path, 'config');
     await writeFile(kubeconfig, await kubeconfigFor(server, token), { mode: 0o600 });
-    const transport = new Transport(await connect({ KUBECONFIG: kubeconfig }), { agent: 'test' });
+    const transport = new KubeTransport(await connectToKubernetes({ KUBECONFIG: kubeconfig }), {
+      agent: 'test',
+    });
     parts.defer(() => transport.close());
     return new KubeApiServer(kubeconfig, transport, parts.move());
   }

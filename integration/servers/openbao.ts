@@ -166,7 +166,7 @@ export class OpenBaoServer extends OpenBaoClient {
 
   /** Seals the leader: it stays sealed until its process is started again. */
   async seal(): Promise<void> {
-    await sleep(this.#begun + UNSEALS_ITSELF - performance.now());
+    await sleep(this.#begun + UNSEALS_ITSELF_MS - performance.now());
     await this.write('sys/seal', {});
   }
 
@@ -198,7 +198,7 @@ export interface Among {
 const newSealKey = (): string => randomBytes(32).toString('hex');
 
 /** Milliseconds after its start during which a server may retry auto-unseal. */
-const UNSEALS_ITSELF = 6_000;
+const UNSEALS_ITSELF_MS = 6_000;
 
 /** What all nodes of a cluster have in common. */
 interface Cluster {

@@ -6,14 +6,14 @@ import { parse } from 'yaml';
 import { isOlder } from '../../src/base/version.ts';
 import { haveCompatibleHeartbeats } from '../../src/model/image-version.ts';
 
-interface Step {
+interface WorkflowStep {
   readonly uses?: string;
   readonly run?: string;
   readonly with?: Readonly<Record<string, unknown>>;
 }
 
-interface Job extends Step {
-  readonly steps?: readonly Step[];
+interface Job extends WorkflowStep {
+  readonly steps?: readonly WorkflowStep[];
   readonly permissions?: object;
   readonly 'timeout-minutes'?: number;
   readonly strategy?: {

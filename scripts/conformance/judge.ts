@@ -8,13 +8,13 @@ import { flakyFiles, type TestResult } from './results.ts';
  * - not run: it has tests, and some of them were not run
  * - open: it has no test
  */
-export type Verdict = 'kept' | 'flaky' | 'broken' | 'not run' | 'open';
+export type PromiseState = 'kept' | 'flaky' | 'broken' | 'not run' | 'open';
 
 /** One promise with its tests. */
 export interface Row {
   readonly id: string;
   readonly says: string;
-  readonly verdict: Verdict;
+  readonly verdict: PromiseState;
   /** Those that were run. */
   readonly tests: readonly TestResult[];
   /** Files with tests of it that were not run. */
@@ -52,7 +52,7 @@ export function judge(
   });
 }
 
-function verdictOf({ tests, missing, firstFailures }: Omit<Row, 'id' | 'says' | 'verdict'>): Verdict {
+function verdictOf({ tests, missing, firstFailures }: Omit<Row, 'id' | 'says' | 'verdict'>): PromiseState {
   if (tests.some(({ status }) => status === 'failed')) return 'broken';
   if (firstFailures.length > 0) return 'flaky';
   if (missing.length > 0) return 'not run';

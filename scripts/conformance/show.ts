@@ -1,9 +1,9 @@
 import type { SecondTry } from '../testing/journal.ts';
-import type { Row, Verdict } from './judge.ts';
+import type { Row, PromiseState } from './judge.ts';
 import { junitDocument } from './junit.ts';
 import { nameOf, type TestResult } from './results.ts';
 
-const MARKS: Record<Verdict, string> = { kept: '✓', flaky: '~', broken: '✗', 'not run': '-', open: '○' };
+const MARKS: Record<PromiseState, string> = { kept: '✓', flaky: '~', broken: '✗', 'not run': '-', open: '○' };
 
 const describe = (test: TestResult): string => `${test.file}: ${nameOf(test)}`;
 const describeFirst = (test: TestResult): string => `${describe(test)} (failed at the first try)`;

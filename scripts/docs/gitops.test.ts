@@ -4,7 +4,7 @@ import type { OpenBaoRestore } from '../../src/api/restore.ts';
 import type { ConditionState } from '../../src/api/condition.ts';
 import type { Stored } from '../../src/kube/object.ts';
 import { statusAfter } from '../../src/controller/restore/reconcile.ts';
-import { statusOf } from '../../src/provisioner/tenant.ts';
+import { tenantStatus } from '../../src/provisioner/tenant.ts';
 import { argo, HEALTH_CHECKS } from './argo.ts';
 
 const NOW = new Date('2026-12-18T10:00:00Z');
@@ -58,7 +58,10 @@ function restore(phase: 'Pending' | 'Restoring' | 'Completed' | 'Failed'): Watch
 /** A tenant in the namespace `team` that asks for another one, or not. */
 function tenant(spec: object): Watched {
   const object = stored<OpenBaoTenant>('OpenBaoTenant', spec) as Stored<OpenBaoTenant>;
-  return { ...object, status: statusOf(object, { home: 'home', audience: '', now: NOW }) } as Watched;
+  return {
+    ...object,
+    status: tenantStatus(object, { operatorNamespace: 'home', audience: '', now: NOW }),
+  } as Watched;
 }
 
 test.each<[string, Watched, string, string]>([

@@ -2,7 +2,7 @@ import { ProgramFailure, run } from '../run.ts';
 import { DOCKER_HUB, isLocalRegistry, registryOf } from './plan.ts';
 
 /** Milliseconds that a registry may take to respond: a slower one would be no help. */
-const TIMEOUT = 5_000;
+const TIMEOUT_MS = 5_000;
 
 /** How the engine reaches registries, as `docker info` reports it. */
 interface Routes {
@@ -29,7 +29,7 @@ async function engineRoutes(): Promise<Routes> {
 
 async function responds(url: string): Promise<boolean> {
   try {
-    const { status } = await fetch(new URL('/v2/', url), { signal: AbortSignal.timeout(TIMEOUT) });
+    const { status } = await fetch(new URL('/v2/', url), { signal: AbortSignal.timeout(TIMEOUT_MS) });
     // 401 asks for a login, which the engine does by itself for public images. 429 is reported by the pull.
     return [200, 401, 429].includes(status);
   } catch {

@@ -12,7 +12,7 @@ import type { Workspace } from './workspace.ts';
 export const UNSEAL_KEYS = 'unseal-keys.txt';
 
 /** Milliseconds that a server may need until it listens. */
-const START_TIMEOUT = 60_000;
+const START_TIMEOUT_MS = 60_000;
 
 /** An unsealed server of one node. It ends with this process, also if that is killed. */
 export interface TemporaryServer extends AsyncDisposable {
@@ -63,7 +63,7 @@ async function launch(
   });
   let log = '';
   for (const stream of [server.stdout, server.stderr]) stream.on('data', (text) => (log += String(text)));
-  const deadline = performance.now() + START_TIMEOUT;
+  const deadline = performance.now() + START_TIMEOUT_MS;
   while (!log.includes('server started!')) {
     const hasEnded = (await Promise.race([ended, sleep(50, signal)])) !== undefined;
     if (hasEnded || performance.now() > deadline)

@@ -18,14 +18,14 @@ export async function simulate(...flags: readonly string[]): Promise<string> {
 }
 
 /** Milliseconds for a whole list, which has dozens of histories. Each of them ends by itself if it hangs. */
-const LIST_TIMEOUT = 20 * 60_000;
+const LIST_TIMEOUT_MS = 20 * 60_000;
 
 /** The story of each case in a list, with its verdict in the last line. It is filled before the tests. */
 export function replayed(list: string): string[] {
   const stories: string[] = [];
   beforeAll(
     async () => void stories.push(...(await simulate(`--replay=${list}`)).split('\n\n')),
-    LIST_TIMEOUT,
+    LIST_TIMEOUT_MS,
   );
   return stories;
 }

@@ -1,18 +1,18 @@
 /** Plants executors that never end. The threads are real ones of Node, outside of Jest's modules. */
 import { expect, test } from '@jest/globals';
-import { type History, historyOf } from '../../src/simulation/history/history.ts';
+import { type SimulatedHistory, historyOf } from '../../src/simulation/history/history.ts';
 import { search } from '../../src/simulation/run/search.ts';
 import { Threads } from '../../src/simulation/run/threads.ts';
 
 /** Milliseconds. It includes the start of a thread, beside other tests. */
-const STANDSTILL = 15_000;
+const STANDSTILL_MS = 15_000;
 
 function threadsWith(body: string): Threads {
   const executor = `module.exports.main = async () => { ${body} };`;
-  return new Threads({ executor, operator: '', plugin: '', released: new Map() }, STANDSTILL);
+  return new Threads({ executor, operator: '', plugin: '', released: new Map() }, STANDSTILL_MS);
 }
 
-async function oneBackup(): Promise<History> {
+async function oneBackup(): Promise<SimulatedHistory> {
   return { ...(await historyOf(7, 'servers')), steps: [{ do: 'backUp' }] };
 }
 

@@ -40,7 +40,7 @@ import {
   stalledBySealKey,
   unfinishedRotation,
 } from './on-seal-keys.ts';
-import { ageOf, conditionOf, GRACE_PERIOD, type Subject } from './subject.ts';
+import { millisecondsSince, conditionOf, GRACE_PERIOD_MS, type Subject } from './subject.ts';
 
 /** What needs attention, the most urgent first. */
 export function attentionFor(subject: Subject): Advice[] {
@@ -146,7 +146,7 @@ function adviceOnCluster(subject: Subject, lacksSealKey: boolean): Advice[] {
 
 function adviceIfLasting(type: ConditionType, subject: Subject): Advice[] {
   const condition = conditionOf(subject, type, 'False');
-  return ageOf(condition?.lastTransitionTime, subject) > GRACE_PERIOD
+  return millisecondsSince(condition?.lastTransitionTime, subject) > GRACE_PERIOD_MS
     ? adviceOnCondition(condition, subject)
     : [];
 }
@@ -173,20 +173,23 @@ function isForCertificate(stall: Condition<'Stalled'> | undefined, subject: Subj
 }
 
 /** Milliseconds after which a rotation or the expansion of a volume needs attention. Each takes a few minutes. */
-const OVERDUE = 15 * 60_000;
+const OVERDUE_MS = 15 * 60_000;
 
 type Pace = 'in time' | 'overdue';
 
 function rotationIf(wanted: Pace, subject: Subject): Advice[] {
   const rotation = unfinishedRotation(subject);
   if (rotation === undefined) return [];
-  const pace = !isFinal(rotation.phase) && ageOf(rotation.started, subject) > OVERDUE ? 'overdue' : 'in time';
+  const pace =
+    !isFinal(rotation.phase) && millisecondsSince(rotation.started, subject) > OVERDUE_MS
+      ? 'overdue'
+      : 'in time';
   return pace === wanted ? [adviceOnRotation(rotation, subject)] : [];
 }
 
 function growthIf(wanted: Pace, subject: Subject): Advice[] {
   const growth = subject.status.conditions?.find(({ reason }) => reason === 'VolumeGrowing');
-  const pace = ageOf(growth?.lastTransitionTime, subject) > OVERDUE ? 'overdue' : 'in time';
+  const pace = millisecondsSince(growth?.lastTransitionTime, subject) > OVERDUE_MS ? 'overdue' : 'in time';
   return pace === wanted ? adviceOnCondition(growth, subject) : [];
 }
 
@@ -203,7 +206,7 @@ function hintOnSchedule({ spec, names: { cluster } }: Subject): Advice[] {
 }
 
 /** Milliseconds for which a cluster counts as just rebuilt. */
-const REBUILT = 24 * 3_600_000;
+const REBUILT_MS = 24 * 3_600_000;
 
 function hintOnLogin(subject: Subject): Advice[] {
   const { cluster, names, status, lacksAdminSecret } = subject;
@@ -215,7 +218,7 @@ function hintOnLogin(subject: Subject): Advice[] {
   // The manual advises deleting the Secret after the first login. It is missed only before that, or when it was lost with its cluster.
   const isRebuilt =
     conditionOf(subject, 'Initialized')?.reason === 'Restored' &&
-    ageOf(cluster.metadata.creationTimestamp, subject) < REBUILT;
+    millisecondsSince(cluster.metadata.creationTimestamp, subject) < REBUILT_MS;
   if (lacksAdminSecret !== true || !(status.awaitsFirstLogin === true || isRebuilt)) return [];
   const says = `The Secret ${names.admin} does not exist. If no administrator can log in:`;
   return [{ says, actions: [action('logIn', { cluster: names.cluster, emergency: true })] }];

@@ -1,7 +1,7 @@
 /** The conditions that leave a decision about backups to a person. The operator and the plugin both describe them from `status.backup`. */
 import type { Condition, Finding } from '../api/condition.ts';
 import { hasSeveralPredecessors, successorBackup, type BackupStatus } from '../health/history.ts';
-import { BACKUPS_INTACT, isRecentLoss, type Loss } from '../health/intact.ts';
+import { BACKUPS_INTACT, isRecentLoss, type LostBackups } from '../health/intact.ts';
 import type { ClusterNames } from '../model/names.ts';
 import { acceptanceOffer, remarkOnKeepLostFor } from './acceptance.ts';
 import { action } from './actions.ts';
@@ -102,7 +102,7 @@ export function intactFinding(
 }
 
 /** What has happened to backups, and what to do. For a bucket with versions, the way to restore has to follow. */
-export function describeLoss({ time, count, overwritten, asOf }: Loss): string {
+export function describeLoss({ time, count, overwritten, asOf }: LostBackups): string {
   const losses = [
     ...(count > 0 ? [`${count} backup(s) vanished, and retention did not delete them`] : []),
     ...(overwritten === undefined ? [] : [`${overwritten} backup(s) were overwritten`]),

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Inventory } from '../api/report.ts';
 import type { BackupStatus } from '../health/history.ts';
-import { assessLoss, type Sighting } from '../health/intact.ts';
+import { assessLoss, type BucketSighting } from '../health/intact.ts';
 import { intactFinding } from './decisions.ts';
 
 const at = (hour: number): Date => new Date(Date.UTC(2026, 11, 18, hour));
@@ -13,8 +13,8 @@ const BEFORE: BackupStatus = { count: 10, lastListing: { time: iso(3), oldest: '
 function listing(
   missing: number,
   inventory: Partial<Inventory> = {},
-  more: Partial<Sighting> = {},
-): Sighting {
+  more: Partial<BucketSighting> = {},
+): BucketSighting {
   const found = { count: 10 - missing, bytes: 1, oldest: 'b', pruned: 0, ...inventory };
   return { missing, inventory: found, ended: at(4), isAlone: true, hasRetention: true, ...more };
 }

@@ -2,7 +2,7 @@ import { DEFAULT_AUDIENCE } from '../api/audience.ts';
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { Condition } from '../api/condition.ts';
 import { backupsWithLostData } from '../api/losses.ts';
-import { TOKEN_NOTICE } from '../api/token-end.ts';
+import { TOKEN_NOTICE_MS } from '../api/token-end.ts';
 import { withoutStop, type FailureCode } from '../base/failure.ts';
 import { shellWord } from '../base/shell.ts';
 import { formatTime } from '../base/units.ts';
@@ -166,7 +166,7 @@ export function hintOnToken({ names: { cluster }, spec, status, now }: Subject):
   const isBeforeRun = end < Date.parse(nextRun);
   // Each scheduled backup renews a periodic token.
   const isRenewed = tokenEnd.periodic === true && nextRun !== '';
-  if (!isBeforeRun && (isRenewed || end - now.getTime() > TOKEN_NOTICE)) return [];
+  if (!isBeforeRun && (isRenewed || end - now.getTime() > TOKEN_NOTICE_MS)) return [];
   const when = `${end < now.getTime() ? 'has expired' : 'expires'} at ${formatTime(new Date(end))}${isBeforeRun ? ', before the next one' : ''}`;
   const backUp = action('backUp', { cluster });
   if (tokenEnd.periodic === true && end > now.getTime())

@@ -5,10 +5,10 @@ import { action, type Action } from './actions.ts';
 import type { Advice } from './advice.ts';
 import { adviceOnInitChoice } from './choices.ts';
 import { awaitsSealKey, loadKeyFile } from './on-seal-keys.ts';
-import { ageOf, conditionOf, type ObservedCluster, type Subject } from './subject.ts';
+import { millisecondsSince, conditionOf, type ObservedCluster, type Subject } from './subject.ts';
 
 /** Milliseconds for which a start from a backup that may not be the latest is noted, also without its source. */
-const UNCHECKED_NOTE = 30 * 24 * 3_600_000;
+const UNCHECKED_NOTE_MS = 30 * 24 * 3_600_000;
 
 /** The condition `Initialized`, while a cluster waits for the data of `spec.initFrom`. */
 export function pendingInit(
@@ -69,8 +69,8 @@ export function adviceOnUnchecked(subject: Subject): Advice[] {
 
 /** A hint on data that may not be the latest, for a month after the start. */
 export function hintOnUnchecked(subject: Subject): Advice[] {
-  const age = ageOf(conditionOf(subject, 'Initialized')?.lastTransitionTime, subject);
-  return !hasSource(subject) && age < UNCHECKED_NOTE ? describeUnchecked(subject) : [];
+  const age = millisecondsSince(conditionOf(subject, 'Initialized')?.lastTransitionTime, subject);
+  return !hasSource(subject) && age < UNCHECKED_NOTE_MS ? describeUnchecked(subject) : [];
 }
 
 function hasSource({ spec }: Subject): boolean {

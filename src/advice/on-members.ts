@@ -2,7 +2,7 @@ import { withoutStop } from '../base/failure.ts';
 import { absenceOf, type Member } from '../model/members.ts';
 import { action } from './actions.ts';
 import type { Advice } from './advice.ts';
-import { GRACE_PERIOD, type Subject } from './subject.ts';
+import { GRACE_PERIOD_MS, type Subject } from './subject.ts';
 
 /** Advice on members that are not ready, and will not become so by themselves. */
 export function adviceOnMembers(subject: Subject): Advice[] {
@@ -15,7 +15,7 @@ export function adviceOnMembers(subject: Subject): Advice[] {
       !ready &&
       !leaving &&
       nodeLost !== true &&
-      (problem !== undefined || now.getTime() - since.getTime() > GRACE_PERIOD),
+      (problem !== undefined || now.getTime() - since.getTime() > GRACE_PERIOD_MS),
   );
   // An empty member reports itself as sealed too, but a restart does not help it.
   const sealed = unready.filter(

@@ -8,12 +8,12 @@ import { restoreOffer } from './choices.ts';
 import type { ObservedCluster, Subject } from './subject.ts';
 
 /** Milliseconds for which a restore is shown after it has ended. */
-const SHOWN_FOR = 24 * 3_600_000;
+const SHOWN_FOR_MS = 24 * 3_600_000;
 
 /** The restores of a cluster that are running or have ended recently. The last one matters most: it runs, comes next, or ended last. */
 export function recentRestores({ cluster, restores, now }: ObservedCluster): Stored<OpenBaoRestore>[] {
   // One that ended before the cluster was created belongs to an earlier cluster with its name.
-  const since = Math.max(now.getTime() - SHOWN_FOR, Date.parse(cluster.metadata.creationTimestamp));
+  const since = Math.max(now.getTime() - SHOWN_FOR_MS, Date.parse(cluster.metadata.creationTimestamp));
   return restores
     .filter((restore) => isRestoreOf(cluster, restore))
     .filter((restore) => {

@@ -11,7 +11,7 @@ import { shownSpecOf, type ShownSpec } from '../model/shown-spec.ts';
 import type { SealKeys } from '../seal-keys/keys.ts';
 
 /** Milliseconds for members to start and unseal, and for the operator to process a change. Younger problems are not reported. */
-export const GRACE_PERIOD = 60_000;
+export const GRACE_PERIOD_MS = 60_000;
 
 /** A cluster and its related objects, as far as the user may read them. */
 export interface ObservedCluster {
@@ -58,6 +58,6 @@ export function conditionOf<Type extends ConditionType>(
 }
 
 /** Milliseconds since a time of the API; NaN without one. */
-export function ageOf(time: string | undefined, { now }: Pick<ObservedCluster, 'now'>): number {
+export function millisecondsSince(time: string | undefined, { now }: Pick<ObservedCluster, 'now'>): number {
   return now.getTime() - Date.parse(time ?? '');
 }

@@ -86,18 +86,18 @@ export type Ending = (typeof ENDINGS)[number];
 /** A backup to recover values from. */
 export type ChangeSource = Readonly<z.output<typeof sourceSchema>>;
 /** One thing that has happened to a secret or an item. */
-export type Change = Readonly<z.output<typeof changeSchema>>;
+export type PathChange = Readonly<z.output<typeof changeSchema>>;
 /** A backup that could not be read at a path. */
 export interface UnreadBackup extends Readonly<Omit<z.output<typeof unreadSchema>, 'problem'>> {
   readonly problem: Words;
 }
 /** What the backups show of one path. */
-export interface Changes extends Readonly<Omit<z.output<typeof changesSchema>, 'unread'>> {
+export interface PathChanges extends Readonly<Omit<z.output<typeof changesSchema>, 'unread'>> {
   readonly unread: readonly UnreadBackup[];
 }
 /** The same, with what the plugin needs to decide who may see it. */
 export interface Followed extends Readonly<Omit<z.output<typeof followedSchema>, 'result'>> {
-  readonly result: Changes;
+  readonly result: PathChanges;
 }
 /** The backup that is being read. For the plugin, the executor writes each to its standard error as one line of JSON. */
 export type ChangesProgress = Readonly<z.output<typeof progressSchema>>;

@@ -3,7 +3,7 @@ import * as z from 'zod';
 /** The categories in which backups are compared. */
 export const PARTS = ['namespaces', 'secrets engines', 'auth methods', 'policies', 'secrets'] as const;
 /** One of {@link PARTS}. */
-export type Part = (typeof PARTS)[number];
+export type DifferencePart = (typeof PARTS)[number];
 
 /** Categories of later executors. They have a field of their own, since older plugins refuse an unknown one in `parts`. */
 export const MORE_PARTS = ['password policies', 'metadata of secrets', 'versions of secrets'] as const;

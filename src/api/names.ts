@@ -43,10 +43,10 @@ const requestSchema = z.union([
 ]);
 
 /** One name in a backup. */
-export type Entry = Readonly<z.output<typeof entrySchema>>;
+export type NameEntry = Readonly<z.output<typeof entrySchema>>;
 
 /** An entry whose path is from the root namespace. With `--recursive` it has what is below it. */
-export interface TreeEntry extends Entry {
+export interface TreeEntry extends NameEntry {
   readonly below?: readonly NameList[] | undefined;
 }
 

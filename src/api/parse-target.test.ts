@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { Failure } from '../base/failure.ts';
-import { KUBERNETES, render, type Reader } from '../base/words.ts';
+import { KUBERNETES, render, type Audience } from '../base/words.ts';
 import { namingProblem, parseTarget, type Naming } from './parse-target.ts';
 import { settingsFrom, targetFrom, TARGET_SETTINGS } from './target-settings.ts';
 
@@ -128,7 +128,7 @@ describe('the name of a bucket', () => {
     [{ bucket: '/backups', endpoint: 'http://minio:9000' }, 'Set <target.bucket> to backups.'],
     [{ bucket: 's3://' }, 'Write only the name.'],
   ])('has a fix for a machine in %j', (target, hint) => {
-    const nameOf: Reader['nameOf'] = (setting) => `<${KUBERNETES.nameOf(setting)}>`;
+    const nameOf: Audience['nameOf'] = (setting) => `<${KUBERNETES.nameOf(setting)}>`;
     expect(render(look(target)?.hint ?? '', { place: 'machine', nameOf })).toBe(hint);
   });
 

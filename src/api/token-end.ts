@@ -10,4 +10,4 @@ export const tokenEndSchema = z.object({
 export type TokenEnd = Readonly<z.output<typeof tokenEndSchema>>;
 
 /** Milliseconds before the end of a token from which on it is named. */
-export const TOKEN_NOTICE = 14 * 86_400_000;
+export const TOKEN_NOTICE_MS = 14 * 86_400_000;

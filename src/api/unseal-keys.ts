@@ -30,7 +30,7 @@ export interface UnsealKeys {
 }
 
 /** Whether a terminal may be asked for keys that are missing. */
-export interface Asking {
+export interface KeyPrompting {
   readonly mayAsk: boolean;
 }
 
@@ -53,7 +53,7 @@ const TO_OPEN_A_BACKUP: KeyUse = {
 };
 
 /** Gives the keys for a backup; undefined if the user has none. */
-export type UnsealKeySource = (threshold: number, asking?: Asking) => Promise<UnsealKeys | undefined>;
+export type UnsealKeySource = (threshold: number, asking?: KeyPrompting) => Promise<UnsealKeys | undefined>;
 
 /** A backup stays sealed for lack of unseal keys. The report has their number, so that the plugin can ask for them. */
 export class NeedsUnsealKeys extends Failure {

@@ -37,7 +37,7 @@ export function about(key: string, problem: Words): Phrase {
 }
 
 /** What a failure says of an object, for a sentence that names that object already. */
-export function problemOf({ words }: Failure, key: string): Words {
+export function objectProblem({ words }: Failure, key: string): Words {
   return words instanceof AboutObject && words.key === key ? words.problem : words;
 }
 

@@ -67,7 +67,7 @@ export function describeWaived(waived: readonly Misfit[], subject: FitSubject): 
 }
 
 /** The command that a step takes on a server; undefined if it has none. */
-export function commandOf(step: RestoreStep, product: Product | undefined): string | undefined {
+export function serverCommandFor(step: RestoreStep, product: Product | undefined): string | undefined {
   const unseal = `${cliOf(product)} operator unseal`;
   return { Unseal: unseal, Migrate: `${unseal} -migrate` }[step as string];
 }
@@ -86,8 +86,8 @@ export function describeSteps(
         AddDisabledSeal: `${stanza}, with disabled = "true".`,
         Restart:
           'Restart each server, standbys first, even if it is still unsealed: only a restart shows that the data opens.',
-        Unseal: `On each server, enter ${keys}: ${commandOf(step, servers.product) ?? ''}`,
-        Migrate: `On each server, enter ${keys}: ${commandOf(step, servers.product) ?? ''}`,
+        Unseal: `On each server, enter ${keys}: ${serverCommandFor(step, servers.product) ?? ''}`,
+        Migrate: `On each server, enter ${keys}: ${serverCommandFor(step, servers.product) ?? ''}`,
       })[step],
   );
 }

@@ -2,7 +2,7 @@
 import type { EngineKind } from './engine-kinds.ts';
 
 /** What the keys of one engine show. */
-export interface Evidence {
+export interface EngineEvidence {
   /** Whether a key matches the pattern. */
   readonly has: (pattern: string) => boolean;
   /** Whether the layout has a pattern for each key. Names that people also give to secrets prove nothing without this. */
@@ -21,7 +21,7 @@ export interface Layout {
   /** Keys that never count. Only needed for `hasNoOthers`. */
   readonly uncounted: readonly string[];
   /** Whether an engine is of this kind. No short-lived entry is evidence: the kind, and so the count, would change when it expires. */
-  readonly isShown: (evidence: Evidence) => boolean;
+  readonly isShown: (evidence: EngineEvidence) => boolean;
 }
 
 /** Any engine may have these. The server deletes one when its operation is complete or rolled back. */

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { describeMisfit, describeSteps, describeWaived } from './describe-fit.ts';
-import { fitOf, serverSideOf, type BackupSide, type ServerSide, type Side } from './fit.ts';
+import { fitOf, serverSideOf, type BackupSide, type ServerSide, type FitSide } from './fit.ts';
 
 /** `yes`, the steps if a restart is not enough, or the reason; and after a slash the same for a forced restore, if that differs. */
 function answer(backup: BackupSide, servers: ServerSide): string {
@@ -12,7 +12,7 @@ function answer(backup: BackupSide, servers: ServerSide): string {
   return [...new Set(answers)].join(' / ');
 }
 
-const PROGRAMS: Side[] = [
+const PROGRAMS: FitSide[] = [
   { product: 'openbao', version: '2.4.3' },
   { product: 'openbao', version: '2.4.0-ubi' },
   { product: 'openbao', version: '2.6.2' },
@@ -32,7 +32,7 @@ const BY_PROGRAM = [
   ['yes', 'yes', 'yes', 'yes', 'yes', 'yes'],
 ];
 
-const SEALS: Side[] = [
+const SEALS: FitSide[] = [
   { sealType: 'shamir', shares: '3/5', clusterId: 'a' },
   { sealType: 'shamir', shares: '3/5', clusterId: 'b' },
   { sealType: 'shamir', shares: '1/1', clusterId: 'a' },
@@ -95,7 +95,7 @@ test('in all pairs of both, the program comes first, and every answer has whole 
   }
 });
 
-function wordsFor(backup: Side, servers: Side): string {
+function wordsFor(backup: FitSide, servers: FitSide): string {
   const subject = { backup, servers, force: '--force' };
   const fits = [false, true].map((isForced) => fitOf(backup, servers, { isForced }));
   return fits
@@ -111,7 +111,7 @@ test('an early Vault that unseals itself calls its seal shamir, which refuses no
 });
 
 test('the steps have a restart after each forced restore, and after one of another cluster', () => {
-  const stepsOf = (backup: Side, servers: Side, isForced: boolean) => {
+  const stepsOf = (backup: FitSide, servers: FitSide, isForced: boolean) => {
     const fit = fitOf(backup, servers, { isForced });
     return fit.fits ? fit.steps : undefined;
   };
@@ -122,8 +122,8 @@ test('the steps have a restart after each forced restore, and after one of anoth
 });
 
 test('force that is needed for the seal also names the version that it waives', () => {
-  const backup: Side = { product: 'vault', version: '2.0.1', sealType: 'shamir', clusterId: 'a' };
-  const servers: Side = { product: 'vault', version: '1.19.0', sealType: 'shamir', clusterId: 'b' };
+  const backup: FitSide = { product: 'vault', version: '2.0.1', sealType: 'shamir', clusterId: 'a' };
+  const servers: FitSide = { product: 'vault', version: '1.19.0', sealType: 'shamir', clusterId: 'b' };
   const fit = fitOf(backup, servers, { isForced: true });
   expect(describeWaived(fit.fits ? fit.waived : [], { backup, servers, force: '--force' })).toEqual([
     'The backup was made by Vault 2.0.1, but the cluster runs 1.19.0.',

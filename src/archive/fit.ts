@@ -4,7 +4,7 @@ import type { RestoreStep } from '../api/restore.ts';
 import { isOlder, minorOf } from '../base/version.ts';
 
 /** A backup, or the servers that are to take it. What is unknown is undefined, and never a reason to refuse. */
-export interface Side {
+export interface FitSide {
   readonly product?: Product | undefined;
   readonly version?: string | undefined;
   readonly sealType?: string | undefined;
@@ -15,7 +15,7 @@ export interface Side {
 }
 
 /** A backup, with the seal keys that have signed its checksums and that encrypt its root key. */
-export interface BackupSide extends Side {
+export interface BackupSide extends FitSide {
   readonly sealKeyId?: string | undefined;
   readonly rootSealKeyId?: string | undefined;
   /** Whether its unseal keys are shares of the root key itself, as Vault made them before 1.3. */
@@ -25,7 +25,7 @@ export interface BackupSide extends Side {
 }
 
 /** Servers, with all their seal keys. */
-export interface ServerSide extends Side {
+export interface ServerSide extends FitSide {
   readonly sealKeyIds?: readonly string[] | undefined;
 }
 
@@ -79,7 +79,7 @@ export function fitOf(
 }
 
 /** No server refuses the data of another product or of a newer version. The versions of OpenBao and Vault are not comparable. */
-function programMisfit(backup: Side, servers: Side): Misfit | undefined {
+function programMisfit(backup: FitSide, servers: FitSide): Misfit | undefined {
   if (backup.product === 'openbao' && servers.product === 'vault') return 'OpenBaoIntoVault';
   if (backup.product === 'vault' && servers.product === 'openbao') return 'VaultIntoOpenBao';
   const isComparable = (backup.product ?? 'openbao') === servers.product;
@@ -88,7 +88,7 @@ function programMisfit(backup: Side, servers: Side): Misfit | undefined {
     : undefined;
 }
 
-function sealMisfit(backup: BackupSide, servers: Side): Misfit | undefined {
+function sealMisfit(backup: BackupSide, servers: FitSide): Misfit | undefined {
   if (hasOtherSealType(backup, servers)) return 'OtherSealType';
   const hasOtherKeys =
     backup.isFromBeforeRekey === true ||
@@ -100,7 +100,7 @@ function sealMisfit(backup: BackupSide, servers: Side): Misfit | undefined {
 }
 
 /** Whether it is certain that the two have seals of different types. */
-export function hasOtherSealType({ sealType: one }: Side, { sealType: other }: Side): boolean {
+export function hasOtherSealType({ sealType: one }: FitSide, { sealType: other }: FitSide): boolean {
   if (one === undefined || other === undefined || one === other) return false;
   return [one, other].includes(SHAMIR) || (BUILT_IN.has(one) && BUILT_IN.has(other));
 }
@@ -119,7 +119,7 @@ function keyMisfit({ sealKeyId, rootSealKeyId }: BackupSide, { sealKeyIds }: Ser
  * A server keeps its seal, its keys and the name of its cluster in memory. Until it restarts it may refuse the right keys, or stay
  * unsealed with data that its keys do not open. So these steps always have a restart, as a sandbox does.
  */
-function stepsAfter(backup: Side, servers: Side, isForced: boolean): RestoreStep[] {
+function stepsAfter(backup: FitSide, servers: FitSide, isForced: boolean): RestoreStep[] {
   if (!isForced) return differ(backup.clusterId, servers.clusterId) ? ['Restart'] : [];
   if (!hasOtherSealType(backup, servers))
     return [backup.sealType, servers.sealType].includes(SHAMIR) ? ['Restart', 'Unseal'] : ['Restart'];
@@ -134,12 +134,12 @@ export function needsUnsealing(steps: readonly RestoreStep[]): boolean {
 
 /** Servers, by what the active one reports. It cannot be asked for its seal keys. */
 export function serverSideOf(
-  { product, version, clusterId }: Side,
+  { product, version, clusterId }: FitSide,
   {
     type,
     hasRecoveryKeys,
     shares,
-  }: { readonly type: string; readonly hasRecoveryKeys: boolean } & Pick<Side, 'shares'>,
+  }: { readonly type: string; readonly hasRecoveryKeys: boolean } & Pick<FitSide, 'shares'>,
 ): ServerSide {
   return { product, version, clusterId, sealType: knownSealType(type, hasRecoveryKeys), shares };
 }

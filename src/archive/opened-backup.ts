@@ -101,7 +101,7 @@ export interface OpenedBackup extends MountTables {
  * A path is from the root namespace, without a trailing slash. If it is in a mount other than KV, the scope has all of that mount's
  * storage, and with a path in `sys/` the policies.
  */
-export type Scope = (
+export type ReadScope = (
   { readonly kind: 'secret' | 'folder'; readonly path: string } | NamesScope | { readonly kind: 'everything' }
 ) & {
   /** Whether {@link OpenedBackup.readApi} will be called, so that the backup is opened in a sandbox. */

@@ -34,14 +34,14 @@ export function bytesField(message: Buffer, wanted: number): Buffer {
 }
 
 /** One field of a message: a varint as a signed number, or the bytes of any other type. */
-export interface Field {
+export interface ProtobufField {
   readonly number: number;
   readonly value: number | Buffer;
 }
 
 /** All fields of a message; undefined if it is malformed. */
-export function fieldsOf(message: Buffer): Field[] | undefined {
-  const fields: Field[] = [];
+export function parseFields(message: Buffer): ProtobufField[] | undefined {
+  const fields: ProtobufField[] = [];
   for (let at = 0; at < message.length;) {
     const tag = varintAt(message, at);
     if (tag === undefined) return undefined;

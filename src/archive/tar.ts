@@ -20,13 +20,13 @@ export interface TarListener {
 }
 
 /** Uses bytes from the front and returns how many; 0 if there are too few of them yet. */
-type Step = (bytes: Buffer) => number;
+type Consumer = (bytes: Buffer) => number;
 
 /** Reads the few kinds of tar header that OpenBao writes, from pieces of any size, and refuses all others. */
 export class TarReader {
   readonly #listener: TarListener;
   readonly #tolerate: Tolerate | undefined;
-  #step: Step = (bytes) => this.#header(bytes);
+  #step: Consumer = (bytes) => this.#header(bytes);
   #kept = Buffer.alloc(0);
   #left = 0;
   #padding = 0;

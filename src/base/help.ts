@@ -63,7 +63,7 @@ function bold(text: string): string {
 }
 
 /** Gives a command its help: the details before its flags, examples and topics after them. They are formatted only when shown. */
-export function explain(command: Command, { details, ...rest }: HelpText): Command {
+export function addHelp(command: Command, { details, ...rest }: HelpText): Command {
   const createHelp = command.createHelp.bind(command);
   // Not in the description itself, which shell completion prints on one line.
   const commandDescription = (): string => introduction(command.description(), details);

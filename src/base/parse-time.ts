@@ -20,7 +20,7 @@ export function parseTime(text: string, field: string): Date {
 }
 
 /** Milliseconds by which the clock of a store may be ahead of this machine's. S3 refuses requests beyond that. */
-const STORE_SKEW = 15 * 60_000;
+const STORE_SKEW_MS = 15 * 60_000;
 
 /**
  * Parses the time of `--as-of`. One in the future, as from a wrong zone, would exclude nothing.
@@ -28,7 +28,7 @@ const STORE_SKEW = 15 * 60_000;
  */
 export function parseAsOf(text: string, now: Date): Date {
   const time = parseTime(text, '--as-of');
-  if (time.getTime() <= now.getTime() + STORE_SKEW) return time;
+  if (time.getTime() <= now.getTime() + STORE_SKEW_MS) return time;
   throw new Failure('config', `--as-of: ${time.toISOString()} is in the future`, {
     hint: `Give a time before the backups were changed, and check its zone. It is ${now.toISOString()} now.`,
   });

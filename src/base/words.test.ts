@@ -13,11 +13,11 @@ import {
   renderAll,
   warning,
   words,
-  type Reader,
+  type Audience,
 } from './words.ts';
 import { fitParagraph } from './layout.ts';
 
-const MACHINE: Reader = {
+const MACHINE: Audience = {
   place: 'machine',
   nameOf: (setting) => ('field' in setting ? 'BACKUP_BUCKET' : `${setting.flag} in backup.yaml`),
   style: (tone, text) => `<${tone}>${text}</>`,

@@ -35,7 +35,7 @@ export class Phrase {
 export type Words = string | Phrase;
 
 /** Who reads a text. */
-export interface Reader {
+export interface Audience {
   /** Whether the reader has an OpenBaoCluster, or runs the executor on a machine. */
   readonly place: 'kubernetes' | 'machine';
   /** What the reader calls a setting. */
@@ -45,11 +45,11 @@ export interface Reader {
   /** Lays out a {@link paragraph}; without it, each is one line. */
   readonly fit?: ((label: string, body: string) => string) | undefined;
   /** What the reader calls a setting of a copy's destination; the default is `nameOf`. */
-  readonly nameInDestination?: Reader['nameOf'] | undefined;
+  readonly nameInDestination?: Audience['nameOf'] | undefined;
 }
 
 /** The reader of a status, or of a Job's log. */
-export const KUBERNETES: Reader = {
+export const KUBERNETES: Audience = {
   place: 'kubernetes',
   nameOf: (setting) => ('field' in setting ? setting.field : `--${setting.flag}`),
 };
@@ -86,7 +86,10 @@ export function flag(name: string): Phrase {
 }
 
 /** Text that differs in more than a name. */
-export function byPlace({ kubernetes = '', machine = '' }: Partial<Record<Reader['place'], Words>>): Phrase {
+export function byPlace({
+  kubernetes = '',
+  machine = '',
+}: Partial<Record<Audience['place'], Words>>): Phrase {
   return new Phrase([{ kubernetes, machine }]);
 }
 
@@ -124,12 +127,12 @@ export function isAlarming(text: Words): boolean {
 }
 
 /** Words a text for its reader. */
-export function render(text: Words, reader: Reader): string {
+export function render(text: Words, reader: Audience): string {
   if (!(text instanceof Phrase)) return text;
   return text.parts.map((part) => renderPart(part, reader)).join('');
 }
 
-function renderPart(part: Part, reader: Reader): string {
+function renderPart(part: Part, reader: Audience): string {
   if (typeof part === 'string') return part;
   if ('setting' in part) return reader.nameOf(part.setting);
   if ('kubernetes' in part) return render(part[reader.place], reader);
@@ -151,7 +154,7 @@ export type Unworded<T> = string extends T
     : T;
 
 /** Words each text in arrays and plain objects. What has none is not copied: a listing can be large. */
-export function renderAll<T>(data: Unworded<T>, reader: Reader): T {
+export function renderAll<T>(data: Unworded<T>, reader: Audience): T {
   const visit = (value: unknown): unknown => {
     if (value instanceof Phrase) return render(value, reader);
     if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value;

@@ -4,7 +4,7 @@ import { backupName } from '../history/acceptance.ts';
 import { auditMisfits, type AuditSetUp } from '../model/audit-fit.ts';
 import { describeBackupMisfits } from '../model/describe-audit-misfit.ts';
 import { regularBackups, type BackupStatus } from './history.ts';
-import type { Outcome } from './job-outcome.ts';
+import type { JobOutcome } from './job-outcome.ts';
 
 /**
  * `status.backup.audit` after some backups and rehearsals have ended; undefined if the devices of the latest backup are unknown.
@@ -12,7 +12,7 @@ import type { Outcome } from './job-outcome.ts';
  */
 export function latestAuditOf(
   status: BackupStatus,
-  ended: readonly Outcome[],
+  ended: readonly JobOutcome[],
   served: ServedSpec | undefined,
 ): BackupStatus['audit'] {
   const backup = regularBackups(status)[0]?.key;

@@ -86,7 +86,7 @@ function targetProblem({ targetFailure }: BackupStatus, storageHint: string | un
 }
 
 /** What decides whether backups are made as they should. */
-export interface Health extends Pick<Readiness, 'storageHint'> {
+export interface BackupHealthFacts extends Pick<Readiness, 'storageHint'> {
   /** Why a run that should have started has not. */
   readonly stuck: string | undefined;
   readonly sealKeys: SealKeys;
@@ -98,7 +98,7 @@ export interface Health extends Pick<Readiness, 'storageHint'> {
 }
 
 /** Whether a recent backup can be restored. Of several problems it names the most urgent. */
-export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: Health): Finding {
+export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: BackupHealthFacts): Finding {
   const { lastSuccess, count = 0 } = status;
   const unusable = unusableBackup(status);
   const problems: Partial<Record<HealthProblem, string | undefined>> = {
@@ -119,7 +119,7 @@ export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: He
   return { type: 'BackupHealthy', ...health, message: messages[health.reason] ?? '' };
 }
 
-function noBackupMessage(count: number, { startedWith }: Health): string {
+function noBackupMessage(count: number, { startedWith }: BackupHealthFacts): string {
   if (startedWith !== undefined)
     return `no backup has been made since the cluster started with ${startedWith}`;
   return count === 0
@@ -134,7 +134,7 @@ function failureMessage(status: BackupStatus, storageHint: string | undefined): 
 }
 
 /** Milliseconds for which a backup counts as recent if there is no schedule. */
-const MAX_UNSCHEDULED_AGE = 7 * 24 * 3_600_000;
+const MAX_UNSCHEDULED_AGE_MS = 7 * 24 * 3_600_000;
 
 function tooOldMessage(
   { schedule, suspend }: BackupSpec,
@@ -142,7 +142,7 @@ function tooOldMessage(
   now: Date,
 ): string | undefined {
   if (lastSuccess === undefined || (schedule !== undefined && !suspend)) return undefined;
-  if (now.getTime() - Date.parse(lastSuccess.time) <= MAX_UNSCHEDULED_AGE) return undefined;
+  if (now.getTime() - Date.parse(lastSuccess.time) <= MAX_UNSCHEDULED_AGE_MS) return undefined;
   const cause = suspend ? 'spec.backup.suspend is true' : 'spec.backup.schedule is not set';
   return `the latest backup is from ${lastSuccess.time}, and ${cause}. Back up now, and turn the schedule on`;
 }
@@ -150,7 +150,7 @@ function tooOldMessage(
 function lateMessage(
   { timeout }: BackupSpec,
   { dueSince }: BackupStatus,
-  { cronJob, now }: Health,
+  { cronJob, now }: BackupHealthFacts,
 ): string | undefined {
   if (dueSince === undefined || now <= lateFrom(dueSince, timeout)) return undefined;
   return (

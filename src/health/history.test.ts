@@ -9,7 +9,7 @@ import {
   uncountedOutcomes,
   type BackupStatus,
 } from './history.ts';
-import type { Outcome } from './job-outcome.ts';
+import type { JobOutcome } from './job-outcome.ts';
 
 const HERE = 's3://here';
 /** UID of the cluster. */
@@ -27,7 +27,7 @@ function backup(key: string): ReportedBackup {
   };
 }
 
-function run(uid: string, overrides: Partial<Outcome> = {}): Outcome {
+function run(uid: string, overrides: Partial<JobOutcome> = {}): JobOutcome {
   const report = { backup: backup(uid), inventory: { count: 1, bytes: 1_000 }, recent: [backup(uid)] };
   const ended = new Date('2026-01-02T03:00:03Z');
   return {
@@ -42,12 +42,12 @@ function run(uid: string, overrides: Partial<Outcome> = {}): Outcome {
   };
 }
 
-const failed = (uid: string, code = 'store-login'): Outcome =>
+const failed = (uid: string, code = 'store-login'): JobOutcome =>
   run(uid, {
     succeeded: false,
     report: undefined,
     // As the executor reports it: with more than the status has a place for.
-    failure: { code, message: 'refused', exitCode: 21 } as Outcome['failure'],
+    failure: { code, message: 'refused', exitCode: 21 } as JobOutcome['failure'],
   });
 
 /** A status that the API server takes has no field beyond its schema. */
@@ -96,7 +96,7 @@ describe('the status after a run', () => {
   });
 
   test('whose credentials may not list keeps the five newest that it has seen itself', () => {
-    const blind = (uid: string): Outcome => run(uid, { report: { backup: backup(uid) } });
+    const blind = (uid: string): JobOutcome => run(uid, { report: { backup: backup(uid) } });
     const status = ['a', 'b', 'c', 'd', 'e', 'f'].reduce<BackupStatus>(
       (before, uid) => afterRun(before, blind(uid), HERE),
       {},

@@ -5,7 +5,7 @@ import { acceptsBackup } from '../history/acceptance.ts';
 import { sealKeyFields } from '../seal-keys/needed.ts';
 import { earlierTargetsOf } from './earlier-targets.ts';
 import type { Cause } from './job-failure.ts';
-import { problemOf, type Outcome } from './job-outcome.ts';
+import { problemOf, type JobOutcome } from './job-outcome.ts';
 
 /** `status.backup` of a cluster. */
 export type BackupStatus = NonNullable<ClusterStatus['backup']>;
@@ -33,7 +33,7 @@ export function statusFor(before: BackupStatus, target: string): BackupStatus {
 }
 
 /** The outcomes that the status does not include yet, in the order in which they ended. */
-export function uncountedOutcomes(before: BackupStatus, outcomes: readonly Outcome[]): Outcome[] {
+export function uncountedOutcomes(before: BackupStatus, outcomes: readonly JobOutcome[]): JobOutcome[] {
   return outcomes
     .filter(({ uid }) => before.countedJobs?.includes(uid) !== true)
     .toSorted((a, b) => a.ended.getTime() - b.ended.getTime());
@@ -72,7 +72,7 @@ function predecessorIn({ inventory }: ReportedResult): BackupStatus['predecessor
  * The status after one more run.
  * @param target the current target. A run that used an earlier one only counts as a success or failure
  */
-export function afterRun(before: BackupStatus, outcome: Outcome, target: string): BackupStatus {
+export function afterRun(before: BackupStatus, outcome: JobOutcome, target: string): BackupStatus {
   const { report, ended, job } = outcome;
   const failure = problemOf(outcome);
   const { consecutiveFailures = 0 } = before;
@@ -98,7 +98,7 @@ export function afterRun(before: BackupStatus, outcome: Outcome, target: string)
  */
 export function afterInventory(
   before: BackupStatus,
-  outcome: Outcome,
+  outcome: JobOutcome,
   target: string,
   origin: string,
 ): BackupStatus {
@@ -229,7 +229,7 @@ export function isInherited(
 }
 
 /** What a run saw of the target. */
-function listingFields(before: BackupStatus, { report, target, ended }: Outcome): BackupStatus {
+function listingFields(before: BackupStatus, { report, target, ended }: JobOutcome): BackupStatus {
   const made = report?.backup && madeOf(report.backup);
   // The run reports more about its own backup than about the listed ones.
   const listed = report?.recent
@@ -263,7 +263,7 @@ export function failedRuns(status: BackupStatus): { readonly count: number; read
 }
 
 /** Whether a run made a backup, even if its retention failed. */
-export function hasBackup({ succeeded, report }: Outcome): boolean {
+export function hasBackup({ succeeded, report }: JobOutcome): boolean {
   return succeeded || report?.backup !== undefined;
 }
 

@@ -2,19 +2,19 @@ import type { Inventory } from '../api/report.ts';
 import type { BackupStatus } from './history.ts';
 
 /** Backups that have vanished or were overwritten. */
-export type Loss = NonNullable<BackupStatus['lastLoss']>;
+export type LostBackups = NonNullable<BackupStatus['lastLoss']>;
 
 /** The condition about vanished and overwritten backups. */
 export const BACKUPS_INTACT = 'BackupsIntact';
 
 /** Milliseconds for which a loss keeps the condition `False`. */
-const LOSS_LASTS = 24 * 3_600_000;
+const LOSS_LASTS_MS = 24 * 3_600_000;
 
 /** The bucket is listed about every hour. After a longer gap, the operator may have missed runs and their deletions. */
 const MAX_GAP = 3 * 3_600_000;
 
 /** What a Job has found in the bucket. */
-export interface Sighting {
+export interface BucketSighting {
   /** How many backups are missing that the retention of backup runs has not deleted. */
   readonly missing: number;
   readonly inventory?: Inventory | undefined;
@@ -26,8 +26,8 @@ export interface Sighting {
   readonly hasRetention?: boolean;
 }
 
-/** What a {@link Sighting} means. */
-export interface Assessment {
+/** What a {@link BucketSighting} means. */
+export interface BucketAssessment {
   /** Backups that neither retention nor `prune` has deleted. */
   readonly vanished: number;
   /** Backups that were overwritten, if that is news. */
@@ -36,7 +36,7 @@ export interface Assessment {
 }
 
 /** Compares what a Job has found with the status. */
-export function assessLoss(before: BackupStatus, seen: Sighting, now: Date): Assessment {
+export function assessLoss(before: BackupStatus, seen: BucketSighting, now: Date): BucketAssessment {
   const { inventory } = seen;
   const vanished = Math.max(0, seen.missing - prunedSince(before, inventory));
   // Executors report an overwrite for a week.
@@ -53,7 +53,7 @@ export function assessLoss(before: BackupStatus, seen: Sighting, now: Date): Ass
 }
 
 /** Whether vanished backups are a loss to report. */
-function isAlarming(before: BackupStatus, seen: Sighting, vanished: number): boolean {
+function isAlarming(before: BackupStatus, seen: BucketSighting, vanished: number): boolean {
   const { count = vanished, lastListing, consecutiveFailures = 0 } = before;
   if (vanished === 0) return false;
   if (2 * vanished > count) return true;
@@ -77,7 +77,10 @@ function prunedSince({ lastListing }: BackupStatus, inventory: Inventory | undef
   return pruned < earlier ? pruned : pruned - earlier;
 }
 
-function listingIn({ lastListing }: BackupStatus, { inventory, ended }: Sighting): Assessment['fields'] {
+function listingIn(
+  { lastListing }: BackupStatus,
+  { inventory, ended }: BucketSighting,
+): BucketAssessment['fields'] {
   if (inventory === undefined || ended === undefined) return {};
   const { oldest, pruned = lastListing?.pruned, versioned } = inventory;
   return { lastListing: { time: ended.toISOString(), oldest, pruned, versioned } };
@@ -86,10 +89,10 @@ function listingIn({ lastListing }: BackupStatus, { inventory, ended }: Sighting
 /** For a versioned bucket, the last time at which it was known to be intact. An attack may span several listings. */
 function intactTime(
   { lastListing, lastLoss }: BackupStatus,
-  { inventory }: Sighting,
+  { inventory }: BucketSighting,
   now: Date,
   firstOverwrite: string | undefined,
-): Pick<Loss, 'asOf'> {
+): Pick<LostBackups, 'asOf'> {
   if ((inventory?.versioned ?? lastListing?.versioned) !== true) return {};
   const times = [
     // Kubernetes rounds the end of a Job down to a second, in which its manifest may have been stored.
@@ -101,6 +104,6 @@ function intactTime(
 }
 
 /** Whether a loss still keeps the condition `BackupsIntact` false. */
-export function isRecentLoss({ time }: Loss, now: Date): boolean {
-  return now.getTime() - Date.parse(time) < LOSS_LASTS;
+export function isRecentLoss({ time }: LostBackups, now: Date): boolean {
+  return now.getTime() - Date.parse(time) < LOSS_LASTS_MS;
 }

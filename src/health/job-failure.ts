@@ -1,10 +1,8 @@
 import { isTruncatedReport } from '../api/report.ts';
-import type { Job, Pod } from '../kube/kinds.ts';
+import type { Job, JobCondition, Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { startProblemOf } from '../model/members.ts';
 
-/** A condition of a Job. */
-export type JobCondition = NonNullable<NonNullable<Job['status']>['conditions']>[number];
 type Container = NonNullable<Pod['spec']>['containers'][number];
 /** How a container ended. */
 export type Terminated = NonNullable<
@@ -41,24 +39,25 @@ export function isLeftToSidecars(pod: Stored<Pod>): boolean {
   return (
     terminatedOf(pod) !== undefined &&
     pod.metadata.deletionTimestamp === undefined &&
-    !hasEnded(pod) &&
+    !hasPodEnded(pod) &&
     containerStatuses.some(({ state }) => state?.terminated === undefined)
   );
 }
 
 /** Whether a pod has ended, and Kubernetes knows how. */
-export function hasEnded({ status }: Stored<Pod>): boolean {
+export function hasPodEnded({ status }: Stored<Pod>): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }
 
 /** Milliseconds after which a pod that should be gone is not waited for any more. */
-const OVERDUE = 60_000;
+const OVERDUE_MS = 60_000;
 const NODE_LOST = 'NodeLost';
 
 /** The end of a pod whose node no longer responds. Kubernetes reports it as running until the node is removed. */
 export function lossOf(pod: Stored<Pod>, now: Date): JobCondition | undefined {
   const { deletionTimestamp: end } = pod.metadata;
-  if (end === undefined || hasEnded(pod) || now.getTime() - Date.parse(end) <= OVERDUE) return undefined;
+  if (end === undefined || hasPodEnded(pod) || now.getTime() - Date.parse(end) <= OVERDUE_MS)
+    return undefined;
   const message = `node ${pod.spec?.nodeName ?? 'of the pod'} is not responding`;
   return { type: 'Failed', status: 'True', reason: NODE_LOST, message, lastTransitionTime: end };
 }

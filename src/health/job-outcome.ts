@@ -1,23 +1,22 @@
 import { isTruncatedReport, readReport, type ReportedResult } from '../api/report.ts';
 import { parseJson } from '../base/json.ts';
 import { isTrue } from '../kube/conditions.ts';
-import type { Job, Pod } from '../kube/kinds.ts';
+import type { Job, JobCondition, Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { redirectedTo, REDIRECTION_HINT, TARGET } from './target.ts';
 import {
-  hasEnded,
+  hasPodEnded,
   lossOf,
   reportedCause,
   terminatedOf,
   unreportedCause,
   type Cause,
-  type JobCondition,
   type Remains,
   type Terminated,
 } from './job-failure.ts';
 
 /** How a Job ended. */
-export interface Outcome {
+export interface JobOutcome {
   readonly uid: string;
   readonly job: string;
   readonly ended: Date;
@@ -44,7 +43,7 @@ export function markOfEnd(terminated: Terminated): Record<string, string> {
  * How a Job ended, or undefined while it runs. Only its program counts: a sidecar may run forever, or fail. A Job on a lost node has
  * failed, although Kubernetes waits for the pod as long as the node exists.
  */
-export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: Date): Outcome | undefined {
+export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: Date): JobOutcome | undefined {
   const pod = podOf(job, pods);
   const { uid, name, creationTimestamp, annotations } = job.metadata;
   const terminated = (parsed(annotations?.[ENDED]) as Terminated | undefined) ?? terminatedOf(pod);
@@ -65,7 +64,7 @@ export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: D
 }
 
 /** A backup in another place is none of this cluster: no restore looks for it there. Nor does what its run has seen there count. */
-function unlessRedirected(job: Stored<Job>, outcome: Outcome): Outcome {
+function unlessRedirected(job: Stored<Job>, outcome: JobOutcome): JobOutcome {
   const key = outcome.report?.backup?.key;
   const place = key === undefined ? undefined : redirectedTo(job, key);
   if (place === undefined) return outcome;
@@ -78,7 +77,7 @@ function unlessRedirected(job: Stored<Job>, outcome: Outcome): Outcome {
 export const REPORT_LOST = 'report-lost';
 
 /** The failure of a run whose result is needed. A lost report counts as one, since it may have had warnings. */
-export function problemOf({ failure, succeeded, report, isTruncated }: Outcome): Cause | undefined {
+export function problemOf({ failure, succeeded, report, isTruncated }: JobOutcome): Cause | undefined {
   if (failure !== undefined || !succeeded || report !== undefined) return failure;
   return isTruncated === true
     ? {
@@ -117,7 +116,7 @@ function endOf(job: Stored<Job>, { pod, terminated }: Remains, now: Date): JobCo
     };
   }
   // Jobs and pods are watched separately, so the pod's report may not have arrived yet.
-  return pod === undefined || hasEnded(pod) ? end : lossOf(pod, now);
+  return pod === undefined || hasPodEnded(pod) ? end : lossOf(pod, now);
 }
 
 /** Whether a run was ended by a drained node or by suspending its Job. The Job then starts another pod, unless it has failed. */
@@ -155,7 +154,7 @@ export function podOf(job: Stored<Job>, pods: readonly Stored<Pod>[]): Stored<Po
 
 /** Whether the program of a pod may be running, now or later. */
 export function mayRun(pod: Stored<Pod>, now: Date): boolean {
-  return !hasEnded(pod) && terminatedOf(pod) === undefined && lossOf(pod, now) === undefined;
+  return !hasPodEnded(pod) && terminatedOf(pod) === undefined && lossOf(pod, now) === undefined;
 }
 
 /** The object in a text, if there is one. */

@@ -1,15 +1,15 @@
 import type { ReportedResult } from '../api/report.ts';
 import { afterInventory, withoutBackups, type BackupStatus } from './history.ts';
-import type { Outcome } from './job-outcome.ts';
+import type { JobOutcome } from './job-outcome.ts';
 
 /** Milliseconds after which the bucket is listed again. Just over an hour, so that hourly backups need no extra Job. */
-const LIST_INTERVAL = 65 * 60_000;
+const LIST_INTERVAL_MS = 65 * 60_000;
 
 /** Annotation of an OpenBaoCluster: an RFC 3339 time. The operator lists the bucket unless it has done so since. */
 export const LIST_BACKUPS = 'openbao.org/list-backups';
 
 /** Milliseconds by which another clock may be ahead of the operator's. A later time would cause endless listings. */
-export const MAX_SKEW = 10_000;
+export const MAX_SKEW_MS = 10_000;
 
 /**
  * Whether to list the bucket again. An empty one has nothing to lose, and credentials that may not list leave no count.
@@ -23,13 +23,13 @@ export function isListingDue(
 ): boolean {
   const listed = listedTime === undefined ? -Infinity : Date.parse(listedTime);
   const request = Date.parse(requested);
-  if (listed < request && request <= now.getTime() + MAX_SKEW) return true;
+  if (listed < request && request <= now.getTime() + MAX_SKEW_MS) return true;
   if (count === undefined || (count === 0 && unusable === undefined)) return false;
-  return isStale || now.getTime() - listed >= LIST_INTERVAL;
+  return isStale || now.getTime() - listed >= LIST_INTERVAL_MS;
 }
 
 /** Whether a run failed because the backup that it wanted to read, or the bucket, does not exist. */
-export function foundNoBackup({ failure }: Outcome): boolean {
+export function foundNoBackup({ failure }: JobOutcome): boolean {
   return failure?.code === 'object-missing' || failure?.code === 'bucket-missing';
 }
 
@@ -46,7 +46,7 @@ export function isMissingFrom({ inventory, recent = [] }: ReportedResult, key: s
  */
 export function afterListing(
   before: BackupStatus,
-  outcome: Outcome,
+  outcome: JobOutcome,
   target: string,
   origin: string,
 ): BackupStatus {
@@ -103,7 +103,7 @@ const DAMAGE: ReadonlySet<string | undefined> = new Set(['snapshot-unproven', 'n
  * The status with what a rehearsal has found in the bucket.
  * @param isCurrent whether no backup run has overlapped it
  */
-export function afterFindings(before: BackupStatus, outcome: Outcome, isCurrent: boolean): BackupStatus {
+export function afterFindings(before: BackupStatus, outcome: JobOutcome, isCurrent: boolean): BackupStatus {
   if (outcome.target !== before.target) return before;
   const status = afterDamage(before, outcome, isCurrent);
   const { count = before.count } = outcome.report?.inventory ?? {};
@@ -113,7 +113,7 @@ export function afterFindings(before: BackupStatus, outcome: Outcome, isCurrent:
   return isSame ? status : { ...status, listedTime: undefined };
 }
 
-function afterDamage(before: BackupStatus, outcome: Outcome, isCurrent: boolean): BackupStatus {
+function afterDamage(before: BackupStatus, outcome: JobOutcome, isCurrent: boolean): BackupStatus {
   const { lastSuccess, damaged: known = [] } = before;
   const found = damagedIn(outcome, isCurrent ? lastSuccess : undefined);
   const whole = [...passedIn(outcome), ...(outcome.report?.rehearsal?.repaired ?? [])];
@@ -127,7 +127,7 @@ function afterDamage(before: BackupStatus, outcome: Outcome, isCurrent: boolean)
 }
 
 /** Keys of the backups that a rehearsal has read without a fault. */
-function passedIn({ report, failure }: Outcome): (string | undefined)[] {
+function passedIn({ report, failure }: JobOutcome): (string | undefined)[] {
   const { key, older } = report?.rehearsal ?? {};
   // An older backup is read only after the latest has passed.
   if (older === undefined) return failure === undefined ? [key] : [];
@@ -139,7 +139,7 @@ function namedIn({ older, damaged = [] }: NonNullable<ReportedResult['rehearsal'
 }
 
 /** A rehearsal that found no usable backup names none, but it has tried the latest. */
-function damagedIn({ report, failure }: Outcome, latest: BackupStatus['lastSuccess']): readonly string[] {
+function damagedIn({ report, failure }: JobOutcome, latest: BackupStatus['lastSuccess']): readonly string[] {
   const { rehearsal } = report ?? {};
   if (rehearsal !== undefined) return namedIn(rehearsal);
   return DAMAGE.has(failure?.code) && latest !== undefined && latest.kind !== 'pre-restore'
@@ -148,7 +148,7 @@ function damagedIn({ report, failure }: Outcome, latest: BackupStatus['lastSucce
 }
 
 /** How many backups a run should have found and did not. Executors that do not report their deletions give 0. */
-export function vanishedInRun(before: BackupStatus, { report, target }: Outcome): number {
+export function vanishedInRun(before: BackupStatus, { report, target }: JobOutcome): number {
   const { backup, inventory } = report ?? {};
   if (backup === undefined || inventory?.deleted === undefined || target !== before.target) return 0;
   const { count, lastSuccess } = before;

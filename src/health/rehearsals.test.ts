@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { backupSchema } from '../api/cluster/backup.ts';
 import type { ReportedRehearsal } from '../api/report.ts';
 import type { BackupMade, BackupStatus } from './history.ts';
-import type { Outcome } from './job-outcome.ts';
+import type { JobOutcome } from './job-outcome.ts';
 import { afterRehearsal, restorableFinding, type RehearsalStatus } from './rehearsals.ts';
 import type { SealKeys } from '../seal-keys/keys.ts';
 
@@ -19,7 +19,7 @@ const DONE: ReportedRehearsal = {
 };
 
 /** A rehearsal that has ended with this report. */
-function ended(rehearsal: ReportedRehearsal, failure?: Outcome['failure']): Outcome {
+function ended(rehearsal: ReportedRehearsal, failure?: JobOutcome['failure']): JobOutcome {
   const report = { rehearsal };
   const succeeded = failure === undefined;
   const common = { uid: 'u', job: 'sunday', ended: NOW, target: undefined };

@@ -10,7 +10,7 @@ import { latestAuditMisfit } from './backup-audit.ts';
 import type { BackupStatus } from './history.ts';
 import { unusableBackup } from './losses.ts';
 import { lateFrom, scheduleProblem } from './schedule.ts';
-import { problemOf, type Outcome } from './job-outcome.ts';
+import { problemOf, type JobOutcome } from './job-outcome.ts';
 import { missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
 
 /** `status.backup.rehearsal` of a cluster. */
@@ -20,7 +20,7 @@ export type RehearsalStatus = NonNullable<BackupStatus['rehearsal']>;
 const OPENED = 3;
 
 /** `status.backup.rehearsal` after one more rehearsal has ended. */
-export function afterRehearsal(before: BackupStatus, outcome: Outcome, keys: SealKeys): RehearsalStatus {
+export function afterRehearsal(before: BackupStatus, outcome: JobOutcome, keys: SealKeys): RehearsalStatus {
   const { report } = outcome;
   const done = report?.rehearsal;
   const known = { ...before.rehearsal, backupsSince: 0 };
@@ -56,7 +56,7 @@ function failureReason({
   return damaged === undefined ? 'RehearsalFailed' : 'BackupDamaged';
 }
 
-function failureOf(outcome: Outcome, damaged: readonly string[] = []): RehearsalStatus['lastFailure'] {
+function failureOf(outcome: JobOutcome, damaged: readonly string[] = []): RehearsalStatus['lastFailure'] {
   const { ended, job } = outcome;
   const failure = problemOf(outcome);
   if (failure === undefined) return undefined;
@@ -82,7 +82,7 @@ function describe({ key, level, seconds, why }: ReportedRehearsal): string {
 }
 
 /** What decides whether a restore would work. */
-export interface Evidence {
+export interface RehearsalEvidence {
   /** Why a rehearsal that should have started has not. */
   readonly stuck: string | undefined;
   readonly sealKeys: SealKeys;
@@ -98,11 +98,11 @@ export function restorableFinding(
   backup: BackupSpec,
   rehearsal: RehearsalSpec,
   status: BackupStatus,
-  seen: Evidence,
+  seen: RehearsalEvidence,
 ): Finding {
   const type = 'BackupRestorable';
   const { lastFailure, level = 0 } = status.rehearsal ?? {};
-  const message = summaryOf(status.rehearsal);
+  const message = rehearsalInWords(status.rehearsal);
   const obstacle = [
     because('SealKeyMissing', missingSealKey(seen.sealKeys, status.lastSuccess)),
     because('ScheduleNotValid', rehearsalProblem(backup, rehearsal)),
@@ -121,7 +121,7 @@ export function restorableFinding(
 }
 
 /** The result of a rehearsal in words, with what it left out. */
-export function summaryOf({ message = '', notTried = [] }: RehearsalStatus = {}): string {
+export function rehearsalInWords({ message = '', notTried = [] }: RehearsalStatus = {}): string {
   return notTried.length === 0 ? message : `${message}. Not tried: ${notTried.join('; ')}`;
 }
 

@@ -5,7 +5,7 @@ import { parseDuration } from '../base/units.ts';
 import type { BackupStatus } from './history.ts';
 
 /** Milliseconds beyond its time limit after which a run counts as missed: pods have to start. */
-const GRACE = 10 * 60_000;
+const GRACE_MS = 10 * 60_000;
 
 type Scheduled = Pick<BackupSpec, 'schedule' | 'timeZone' | 'suspend'>;
 
@@ -92,5 +92,5 @@ function dueAfter({ dueSince, nextRun, lastSuccess }: Times, now: Date): string 
 
 /** The time at which a backup that has been due since `dueSince` becomes late. */
 export function lateFrom(dueSince: string, timeout: string): Date {
-  return new Date(new Date(dueSince).getTime() + parseDuration(timeout, 'spec.backup.timeout') + GRACE);
+  return new Date(new Date(dueSince).getTime() + parseDuration(timeout, 'spec.backup.timeout') + GRACE_MS);
 }

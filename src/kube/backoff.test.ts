@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { backoffDelay } from './backoff.ts';
-import { retryDelay } from './transport.ts';
+import { resendDelay } from './transport.ts';
 
-type Fault = Parameters<typeof retryDelay>[1];
+type Fault = Parameters<typeof resendDelay>[1];
 
 test('delays double up to the maximum, with up to 50% jitter', () => {
   const backoff = { first: 100, longest: 1_000 };
@@ -16,24 +16,24 @@ describe('a request that failed', () => {
   const refused = (status: number): Fault => ({ status, retryable: status >= 429, retryAfter: undefined });
 
   test('is retried after a transient error, four attempts in total', () => {
-    expect(retryDelay({ verb: 'get' }, refused(503), 1)).toBeGreaterThan(0);
-    expect(retryDelay({ verb: 'get' }, refused(503), 4)).toBeUndefined();
-    expect(retryDelay({ verb: 'get' }, refused(403), 1)).toBeUndefined();
+    expect(resendDelay({ verb: 'get' }, refused(503), 1)).toBeGreaterThan(0);
+    expect(resendDelay({ verb: 'get' }, refused(503), 4)).toBeUndefined();
+    expect(resendDelay({ verb: 'get' }, refused(403), 1)).toBeUndefined();
   });
 
   test('with 401 is retried once, immediately, since tokens are rotated', () => {
-    expect(retryDelay({ verb: 'get' }, refused(401), 1)).toBe(0);
-    expect(retryDelay({ verb: 'get' }, refused(401), 2)).toBeUndefined();
+    expect(resendDelay({ verb: 'get' }, refused(401), 1)).toBe(0);
+    expect(resendDelay({ verb: 'get' }, refused(401), 2)).toBeUndefined();
   });
 
   test('waits for Retry-After, up to 30 seconds', () => {
     const busy = { ...refused(429), retryAfter: 7_000 };
-    expect(retryDelay({ verb: 'create' }, busy, 1)).toBe(7_000);
-    expect(retryDelay({ verb: 'create' }, { ...busy, retryAfter: 900_000 }, 1)).toBe(30_000);
+    expect(resendDelay({ verb: 'create' }, busy, 1)).toBe(7_000);
+    expect(resendDelay({ verb: 'create' }, { ...busy, retryAfter: 900_000 }, 1)).toBe(30_000);
   });
 
   test('is not retried if it may have been applied and is not idempotent', () => {
-    expect(retryDelay({ verb: 'create' }, refused(503), 1)).toBeUndefined();
-    expect(retryDelay({ verb: 'apply' }, refused(503), 1)).toBeGreaterThan(0);
+    expect(resendDelay({ verb: 'create' }, refused(503), 1)).toBeUndefined();
+    expect(resendDelay({ verb: 'apply' }, refused(503), 1)).toBeGreaterThan(0);
   });
 });

@@ -1,4 +1,4 @@
-import type { Connection } from './connection.ts';
+import type { KubeConnection } from './connection.ts';
 import { isRefusal } from './failure.ts';
 import { ServiceAccount } from './kinds.ts';
 import {
@@ -11,11 +11,11 @@ import {
   stored,
 } from './object.ts';
 import { requestFor, type Verb } from './request.ts';
-import { Transport, type TransportOptions } from './transport.ts';
+import { KubeTransport, type TransportOptions } from './transport.ts';
 import { type WatchEvent, eventIn } from './watch.ts';
 
 /** Which objects of a kind. */
-export interface Selection {
+export interface ObjectSelection {
   /** Default: all namespaces. */
   readonly namespace?: string | undefined;
   /** As for `kubectl -l`: `app=x,tier!=y`. */
@@ -25,7 +25,7 @@ export interface Selection {
 }
 
 /** A consistent list of objects. */
-export interface Snapshot<T extends KubeObject> {
+export interface ConsistentList<T extends KubeObject> {
   readonly items: Stored<T>[];
   /** The version from which a watch continues. */
   readonly resourceVersion: string;
@@ -66,12 +66,12 @@ const WATCH_SECONDS = 7_200;
  * signal.
  */
 export class KubeClient {
-  readonly #transport: Transport;
+  readonly #transport: KubeTransport;
   readonly #manager: string;
 
   /** @param options its `agent` is also the field manager of all writes */
-  constructor(connection: Connection, options: TransportOptions) {
-    this.#transport = new Transport(connection, options);
+  constructor(connection: KubeConnection, options: TransportOptions) {
+    this.#transport = new KubeTransport(connection, options);
     this.#manager = options.agent;
   }
 
@@ -92,7 +92,7 @@ export class KubeClient {
   /** All objects of a selection, across pages. */
   async list<T extends KubeObject>(
     kind: Kind<T>,
-    selection?: Selection,
+    selection?: ObjectSelection,
     signal?: AbortSignal,
   ): Promise<Stored<T>[]> {
     const { items } = await this.snapshot(kind, selection, signal);
@@ -102,9 +102,9 @@ export class KubeClient {
   /** Like {@link list}, with the resourceVersion of the list. */
   async snapshot<T extends KubeObject>(
     kind: Kind<T>,
-    selection: Selection = {},
+    selection: ObjectSelection = {},
     signal?: AbortSignal,
-  ): Promise<Snapshot<T>> {
+  ): Promise<ConsistentList<T>> {
     const request = requestFor('list', kind, { namespace: selection.namespace });
     const items: Stored<T>[] = [];
     let next: string | undefined;
@@ -118,12 +118,12 @@ export class KubeClient {
   }
 
   /**
-   * Watches changes since a {@link Snapshot}, and resolves once the server responds. The server ends the watch after two to four hours. It
+   * Watches changes since a {@link ConsistentList}, and resolves once the server responds. The server ends the watch after two to four hours. It
    * fails with reason Expired or Gone if the version is too old: list again then.
    */
   async watch<T extends KubeObject>(
     kind: Kind<T>,
-    selection: Selection & Pick<Snapshot<T>, 'resourceVersion'>,
+    selection: ObjectSelection & Pick<ConsistentList<T>, 'resourceVersion'>,
     signal: AbortSignal,
   ): Promise<AsyncGenerator<WatchEvent<T>, void>> {
     const query = {
@@ -340,6 +340,6 @@ function groupOf({ apiVersion }: Kind<KubeObject>): string {
   return apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '';
 }
 
-function selectors({ labels, fields }: Selection): Record<string, string | undefined> {
+function selectors({ labels, fields }: ObjectSelection): Record<string, string | undefined> {
   return { labelSelector: labels, fieldSelector: fields };
 }

@@ -3,13 +3,13 @@ import type { RequestOptions } from 'node:https';
 import type { HttpRequest, HttpResponse } from './http.ts';
 
 /** Credentials of a request: node:https options with plain headers. */
-export type Credentials = Omit<RequestOptions, 'headers'> & { readonly headers?: OutgoingHttpHeaders };
+export type KubeCredentials = Omit<RequestOptions, 'headers'> & { readonly headers?: OutgoingHttpHeaders };
 
 /** How the API server is reached. */
-export interface Connection {
+export interface KubeConnection {
   readonly server: URL;
   /** Authorization and TLS options. Called for each request, since tokens, keys and CAs are rotated. */
-  credentials(): Promise<Credentials>;
+  credentials(): Promise<KubeCredentials>;
   /** Sends a request by other means than a direct connection. A `Failure` that it throws is not retried. */
   send?(request: HttpRequest): Promise<HttpResponse>;
 }

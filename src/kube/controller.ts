@@ -13,7 +13,7 @@ export interface Result {
 }
 
 /** Maps object changes to keys to reconcile: see {@link reconciles}, {@link owns} and {@link watches}. */
-export interface Source {
+export interface WatchSource {
   readonly synced: Promise<void>;
   /** Calls `add` with the keys of all existing objects, and then on each change. Returns a function that unsubscribes. */
   readonly feed: (add: (key: Key) => void) => () => void;
@@ -22,7 +22,7 @@ export interface Source {
 export interface ControllerOptions {
   /** For logs and metrics: `cluster`. */
   readonly name: string;
-  readonly sources: readonly Source[];
+  readonly sources: readonly WatchSource[];
   /** Keys reconciled at the same time. One key is never reconciled twice at once. */
   readonly workers: number;
   /**
@@ -35,7 +35,7 @@ export interface ControllerOptions {
 }
 
 /** Milliseconds after which a reconcile is aborted, so that it cannot block its key and a worker forever. */
-const RECONCILE_TIMEOUT = 600_000;
+const RECONCILE_TIMEOUT_MS = 600_000;
 
 /** The part of an object that a reconcile depends on. An update that leaves it equal is ignored. */
 export type Relevant<T extends KubeObject> = (object: Stored<T>) => unknown;
@@ -45,7 +45,7 @@ export function watches<T extends KubeObject>(
   informer: Informer<T>,
   keysOf: (object: Stored<T>) => readonly Key[],
   relevant?: Relevant<T>,
-): Source {
+): WatchSource {
   return {
     synced: informer.synced,
     feed(add) {
@@ -59,7 +59,7 @@ export function watches<T extends KubeObject>(
 }
 
 /** Changes of the reconciled objects themselves. */
-export function reconciles<T extends KubeObject>(informer: Informer<T>, relevant?: Relevant<T>): Source {
+export function reconciles<T extends KubeObject>(informer: Informer<T>, relevant?: Relevant<T>): WatchSource {
   return watches(informer, ({ metadata }) => [keyOf(metadata)], relevant);
 }
 
@@ -68,7 +68,7 @@ export function owns<T extends KubeObject>(
   informer: Informer<T>,
   owner: Kind<KubeObject>,
   relevant?: Relevant<T>,
-): Source {
+): WatchSource {
   const ownerOf = ({ metadata }: Stored<T>): Key[] => {
     const controller = metadata.ownerReferences?.find((reference) => reference.controller);
     if (controller?.kind !== owner.kind || controller.apiVersion !== owner.apiVersion) return [];
@@ -116,10 +116,10 @@ async function reconcileOne(
       limit.abort(
         new Failure(
           'internal',
-          `${name} ${key}: the reconcile took longer than ${RECONCILE_TIMEOUT / 60_000} minutes`,
+          `${name} ${key}: the reconcile took longer than ${RECONCILE_TIMEOUT_MS / 60_000} minutes`,
         ),
       ),
-    RECONCILE_TIMEOUT,
+    RECONCILE_TIMEOUT_MS,
   );
   try {
     const outcome = await reconcile(key, AbortSignal.any([signal, limit.signal]));

@@ -48,12 +48,12 @@ interface Series {
 }
 
 /** Milliseconds for which a repeated event is counted instead of recorded again. */
-const WINDOW = 600_000;
+const WINDOW_MS = 600_000;
 /** Milliseconds between two writes of a count. */
-const PAUSE = 30_000;
+const PAUSE_MS = 30_000;
 /** Maximum bytes of a note. The API server allows 1,024, and a split character can grow by a few bytes. */
 export const MAX_NOTE_BYTES = 1_020;
-/** Different events of one object within {@link WINDOW}; more are dropped. */
+/** Different events of one object within {@link WINDOW_MS}; more are dropped. */
 const MAX_EVENTS_PER_OBJECT = 25;
 
 /** Events of cluster-scoped objects go into the namespace `default`. */
@@ -73,7 +73,7 @@ export class EventRecorder {
   /** Records what happened to `object`. It never fails or blocks its caller. */
   record(object: Stored<KubeObject>, details: EventDetails): void {
     const now = performance.now();
-    for (const [key, { begun }] of this.#series) if (now - begun > WINDOW) this.#series.delete(key);
+    for (const [key, { begun }] of this.#series) if (now - begun > WINDOW_MS) this.#series.delete(key);
     const about = object.metadata.uid;
     const key = JSON.stringify([about, details]);
     const known = this.#series.get(key);
@@ -117,7 +117,7 @@ export class EventRecorder {
   /** Increments the count of an event, and writes it unless it was written recently. */
   #repeat(series: Series, now: number): void {
     series.count += 1;
-    if (now - series.lastWritten < PAUSE) return;
+    if (now - series.lastWritten < PAUSE_MS) return;
     series.lastWritten = now;
     const patch = { series: { count: series.count, lastObservedTime: microTime(new Date()) } };
     const { client } = this.#options;

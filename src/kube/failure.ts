@@ -2,7 +2,7 @@ import { Failure, messageOf } from '../base/failure.ts';
 import { networkProblem } from '../base/network.ts';
 
 /** The `reason` of the API server's `Status`, or `Unreachable`. These are the ones that code decides by; the server has more. */
-export type Reason =
+export type StatusReason =
   | 'AlreadyExists'
   | 'BadRequest'
   | 'Conflict'
@@ -28,7 +28,7 @@ export interface Status {
 
 /** A request that the API server refused or did not respond to. */
 export class KubeFailure extends Failure {
-  override readonly reason: Reason;
+  override readonly reason: StatusReason;
   /** HTTP status; 0 without a response. */
   readonly status: number;
   /** Whether the same request may succeed a little later. */
@@ -79,7 +79,7 @@ interface Extra {
 }
 
 /** Reasons for responses without a `Status`, such as those of a proxy, or a 401. */
-const REASONS: Record<number, Reason> = {
+const REASONS: Record<number, StatusReason> = {
   401: 'Unauthorized',
   403: 'Forbidden',
   404: 'NotFound',
@@ -88,8 +88,10 @@ const REASONS: Record<number, Reason> = {
   429: 'TooManyRequests',
 };
 
-function reasonOf(status: Status, code: number): Reason {
-  return isInvalidPatch(status) ? 'Invalid' : ((status.reason ?? REASONS[code] ?? `HTTP ${code}`) as Reason);
+function reasonOf(status: Status, code: number): StatusReason {
+  return isInvalidPatch(status)
+    ? 'Invalid'
+    : ((status.reason ?? REASONS[code] ?? `HTTP ${code}`) as StatusReason);
 }
 
 /** Server-side apply reports an invalid object as a server error without a reason. */
@@ -106,6 +108,6 @@ export function isSilence(error: unknown): boolean {
 }
 
 /** Whether `error` is the API server's refusal for one of these reasons. */
-export function isRefusal(error: unknown, ...reasons: Reason[]): error is KubeFailure {
+export function isRefusal(error: unknown, ...reasons: StatusReason[]): error is KubeFailure {
   return error instanceof KubeFailure && reasons.includes(error.reason);
 }

@@ -37,9 +37,9 @@ export interface HttpResponse {
 }
 
 /** Milliseconds to keep an idle connection: less than servers do, to avoid racing with their close. */
-const IDLE_TIMEOUT = 30_000;
+const IDLE_TIMEOUT_MS = 30_000;
 /** Milliseconds that a new connection may take. */
-const CONNECT_TIMEOUT = 10_000;
+const CONNECT_TIMEOUT_MS = 10_000;
 
 /** How connections with open requests are checked, in milliseconds. */
 export interface PingTimes {
@@ -58,8 +58,8 @@ const PING: PingTimes = { interval: 30_000, timeout: 10_000 };
  */
 export class HttpClient {
   readonly #http1 = {
-    'http:': { send: http.request, agent: new http.Agent({ keepAlive: true, timeout: IDLE_TIMEOUT }) },
-    'https:': { send: https.request, agent: new https.Agent({ keepAlive: true, timeout: IDLE_TIMEOUT }) },
+    'http:': { send: http.request, agent: new http.Agent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS }) },
+    'https:': { send: https.request, agent: new https.Agent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS }) },
   };
   readonly #http2: Http2Pool;
 
@@ -167,7 +167,7 @@ class Http2Pool {
       if (connections.length === 0) this.#connections.delete(to.name);
     });
     try {
-      await once(session, 'remoteSettings', { signal: AbortSignal.timeout(CONNECT_TIMEOUT) });
+      await once(session, 'remoteSettings', { signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) });
     } catch (error) {
       session.destroy();
       throw error;
@@ -194,7 +194,7 @@ class Http2Connection {
     this.#onSilence = onSilence;
     // Each request gets the error from its own stream.
     session.on('error', () => undefined);
-    session.setTimeout(IDLE_TIMEOUT, () => {
+    session.setTimeout(IDLE_TIMEOUT_MS, () => {
       if (this.#requests === 0) session.close();
     });
     const pings = setInterval(() => {
@@ -296,8 +296,8 @@ async function openSocket({ url, tls }: Destination): Promise<TLSSocket> {
     port: Number(url.port || 443),
     ALPNProtocols: ['h2', 'http/1.1'],
   });
-  socket.setTimeout(CONNECT_TIMEOUT, () =>
-    socket.destroy(new Error(`no connection after ${CONNECT_TIMEOUT / 1_000} s`)),
+  socket.setTimeout(CONNECT_TIMEOUT_MS, () =>
+    socket.destroy(new Error(`no connection after ${CONNECT_TIMEOUT_MS / 1_000} s`)),
   );
   await once(socket, 'secureConnect');
   return socket.setTimeout(0).setKeepAlive(true);

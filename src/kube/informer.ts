@@ -3,7 +3,7 @@ import { messageOf } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import type { Logger } from '../telemetry/log.ts';
 import { backoffDelay } from './backoff.ts';
-import type { KubeClient, Selection } from './client.ts';
+import type { KubeClient, ObjectSelection } from './client.ts';
 import { isRefusal, isSilence } from './failure.ts';
 import { type Key, type Kind, type KubeObject, type Stored, keyOf } from './object.ts';
 import { LONGEST_RETRY_AFTER } from './transport.ts';
@@ -138,7 +138,7 @@ export class Informer<T extends KubeObject> {
   }
 
   /** Runs until `signal` is aborted, and then rejects. */
-  async #follow(selection: Selection, signal: AbortSignal, listed: () => void): Promise<never> {
+  async #follow(selection: ObjectSelection, signal: AbortSignal, listed: () => void): Promise<never> {
     const time = this.#options.time ?? MACHINE_TIME;
     const progress: Progress = { resourceVersion: undefined, watchingSince: undefined, failures: 0 };
     for (;;) {
@@ -176,7 +176,7 @@ export class Informer<T extends KubeObject> {
   }
 
   /** Replaces the cache with a new list, and returns its resourceVersion. */
-  async #list(selection: Selection, signal: AbortSignal): Promise<string> {
+  async #list(selection: ObjectSelection, signal: AbortSignal): Promise<string> {
     const { items, resourceVersion } = await this.#client.snapshot(this.kind, selection, signal);
     const gone = new Map(this.list(selection.namespace).map((object) => [keyOf(object.metadata), object]));
     for (const item of items) {

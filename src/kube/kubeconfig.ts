@@ -1,10 +1,10 @@
 import type { RequestOptions } from 'node:https';
 import { KubeConfig } from '@kubernetes/client-node';
 import { Failure, messageOf } from '../base/failure.ts';
-import type { Connection, Credentials } from './connection.ts';
+import type { KubeConnection, KubeCredentials } from './connection.ts';
 
 /** Connects with the current context of a kubeconfig file, with any kind of authentication. */
-export function fromKubeconfig(file: string): Connection {
+export function fromKubeconfig(file: string): KubeConnection {
   const config = new KubeConfig();
   try {
     config.loadFromFile(file);
@@ -22,7 +22,7 @@ export function fromKubeconfig(file: string): Connection {
       await config.applyToHTTPSOptions(options);
       // Its agent is needed only for a proxy: it does not reuse connections.
       if (cluster.proxyUrl === undefined) delete options.agent;
-      return options as Credentials;
+      return options as KubeCredentials;
     },
   };
 }

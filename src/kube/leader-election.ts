@@ -5,7 +5,7 @@ import type { Metrics } from '../telemetry/metrics.ts';
 import type { KubeClient } from './client.ts';
 import { isRefusal } from './failure.ts';
 import { Lease } from './kinds.ts';
-import { type LeaseSpec, type Sighting, released, heldBy, mayTake, sight } from './lease.ts';
+import { type LeaseSpec, type LeaseObservation, released, heldBy, mayTake, observeLease } from './lease.ts';
 import { type Ref, type Stored, keyOf } from './object.ts';
 
 export interface LeaderElectionOptions {
@@ -18,11 +18,11 @@ export interface LeaderElectionOptions {
 }
 
 /** Milliseconds without a renewal after which others take the lease. */
-const DURATION = 15_000;
+const DURATION_MS = 15_000;
 /** Milliseconds without a renewal after which we stop: well before another process begins. */
-const DEADLINE = 10_000;
+const DEADLINE_MS = 10_000;
 /** Milliseconds between two tries to take or renew it. */
-const PERIOD = 2_000;
+const PERIOD_MS = 2_000;
 /** Timeout of one attempt, in milliseconds. */
 const ATTEMPT_TIMEOUT = 5_000;
 
@@ -40,7 +40,7 @@ export async function whileLeading(
   const { log, metrics, identity } = options;
   const holder = new LeaseHolder(options);
   while (!(await holder.take())) {
-    await sleep(PERIOD * (1 + Math.random() / 5), signal).catch(() => undefined);
+    await sleep(PERIOD_MS * (1 + Math.random() / 5), signal).catch(() => undefined);
     if (signal.aborted) return;
   }
   log.info({ identity }, 'leading');
@@ -62,7 +62,7 @@ export async function whileLeading(
 /** Acquires, renews and releases the lease for one process. */
 class LeaseHolder {
   readonly #options: LeaderElectionOptions;
-  #seen: Sighting | undefined;
+  #seen: LeaseObservation | undefined;
   /** The lease as last written. */
   #lease: Stored<Lease> | undefined;
 
@@ -74,7 +74,7 @@ class LeaseHolder {
   async take(): Promise<boolean> {
     const { client, lease: ref, identity, log } = this.#options;
     const signal = AbortSignal.timeout(ATTEMPT_TIMEOUT);
-    const acquired = (spec: LeaseSpec): LeaseSpec => heldBy(identity, spec, new Date(), DURATION);
+    const acquired = (spec: LeaseSpec): LeaseSpec => heldBy(identity, spec, new Date(), DURATION_MS);
     try {
       const lease = await client.get(Lease, ref, signal);
       if (lease === undefined) {
@@ -83,8 +83,8 @@ class LeaseHolder {
       }
       const spec = lease.spec ?? {};
       const now = performance.now();
-      this.#seen = sight(spec, this.#seen, now);
-      if (!mayTake(this.#seen, identity, now, DURATION)) return false;
+      this.#seen = observeLease(spec, this.#seen, now);
+      if (!mayTake(this.#seen, identity, now, DURATION_MS)) return false;
       this.#lease = await client.replace(Lease, { ...lease, spec: acquired(spec) }, signal);
       return true;
     } catch (error) {
@@ -99,19 +99,19 @@ class LeaseHolder {
     const { identity, log } = this.#options;
     let renewed = performance.now();
     for (;;) {
-      await sleep(PERIOD, done).catch(() => undefined);
+      await sleep(PERIOD_MS, done).catch(() => undefined);
       if (done.aborted) return;
       const begun = performance.now();
-      const left = DEADLINE - (begun - renewed);
+      const left = DEADLINE_MS - (begun - renewed);
       try {
         const signal = AbortSignal.timeout(Math.max(0, Math.min(ATTEMPT_TIMEOUT, Math.ceil(left))));
-        await this.#write((spec) => heldBy(identity, spec, new Date(), DURATION), signal);
+        await this.#write((spec) => heldBy(identity, spec, new Date(), DURATION_MS), signal);
         renewed = begun;
       } catch (error) {
         if (error instanceof Failure && error.code === 'lease-lost') throw error;
         log.warn({ err: error }, 'cannot renew the lease');
-        if (performance.now() - renewed >= DEADLINE)
-          throw this.#lost(`not renewed for ${DEADLINE / 1_000} s: ${messageOf(error)}`, error);
+        if (performance.now() - renewed >= DEADLINE_MS)
+          throw this.#lost(`not renewed for ${DEADLINE_MS / 1_000} s: ${messageOf(error)}`, error);
       }
     }
   }

@@ -1,23 +1,23 @@
 import { expect, test } from '@jest/globals';
-import { released, heldBy, mayTake, sight } from './lease.ts';
+import { released, heldBy, mayTake, observeLease } from './lease.ts';
 
 const at = new Date('2026-01-02T03:04:05.678Z');
 
 test('a lease expires by our own clock, regardless of its renewTime', () => {
   const ancient = heldBy('other', {}, new Date(0), 15_000);
-  const first = sight(ancient, undefined, 1_000);
+  const first = observeLease(ancient, undefined, 1_000);
   expect(mayTake(first, 'me', 1_000, 15_000)).toBe(false);
-  const later = sight({ ...ancient }, first, 15_999);
+  const later = observeLease({ ...ancient }, first, 15_999);
   expect(mayTake(later, 'me', 15_999, 15_000)).toBe(false);
   expect(mayTake(later, 'me', 16_000, 15_000)).toBe(true);
-  const renewed = sight(heldBy('other', ancient, at, 15_000), later, 16_000);
+  const renewed = observeLease(heldBy('other', ancient, at, 15_000), later, 16_000);
   expect(mayTake(renewed, 'me', 30_999, 15_000)).toBe(false);
 });
 
 test('our own lease and a released one can be taken at once', () => {
   const mine = heldBy('me', {}, at, 15_000);
-  expect(mayTake(sight(mine, undefined, 0), 'me', 0, 15_000)).toBe(true);
-  expect(mayTake(sight(released(mine, at), undefined, 0), 'other', 0, 15_000)).toBe(true);
+  expect(mayTake(observeLease(mine, undefined, 0), 'me', 0, 15_000)).toBe(true);
+  expect(mayTake(observeLease(released(mine, at), undefined, 0), 'other', 0, 15_000)).toBe(true);
 });
 
 test('renewing keeps the time it was taken, another holder counts as a transition', () => {

@@ -4,19 +4,28 @@ import type { Lease } from './kinds.ts';
 export type LeaseSpec = NonNullable<Lease['spec']>;
 
 /** A lease and when we first saw it in this state. Uses our own clock, since those of other machines may differ. */
-export interface Sighting {
+export interface LeaseObservation {
   readonly spec: LeaseSpec;
   readonly since: number;
 }
 
 /** Records an observation of the lease, and keeps the earlier one while the lease is unchanged. */
-export function sight(spec: LeaseSpec, before: Sighting | undefined, now: number): Sighting {
+export function observeLease(
+  spec: LeaseSpec,
+  before: LeaseObservation | undefined,
+  now: number,
+): LeaseObservation {
   const same = before !== undefined && JSON.stringify(before.spec) === JSON.stringify(spec);
   return same ? before : { spec, since: now };
 }
 
 /** Whether `me` may take a lease: it has no holder, is already ours, or was not renewed for `duration` ms. */
-export function mayTake({ spec, since }: Sighting, me: string, now: number, duration: number): boolean {
+export function mayTake(
+  { spec, since }: LeaseObservation,
+  me: string,
+  now: number,
+  duration: number,
+): boolean {
   return !spec.holderIdentity || spec.holderIdentity === me || now - since >= duration;
 }
 

@@ -5,7 +5,7 @@ import { Failure } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import type { Metrics } from '../telemetry/metrics.ts';
 import { backoffDelay } from './backoff.ts';
-import type { Connection } from './connection.ts';
+import type { KubeConnection } from './connection.ts';
 import { KubeFailure, type Status } from './failure.ts';
 import { HttpClient, type HttpResponse } from './http.ts';
 import { type ApiRequest, httpMethodOf } from './request.ts';
@@ -23,17 +23,17 @@ const PAUSE = { first: 250, longest: 5_000 };
 /** The longest that a server may make us wait between two attempts, in milliseconds. */
 export const LONGEST_RETRY_AFTER = 30_000;
 /** Milliseconds without data after which a response times out. */
-const SILENCE = 30_000;
+const SILENCE_MS = 30_000;
 /** The same for a watch, where servers send a bookmark each minute. */
 const WATCH_SILENCE = 150_000;
 
 /** Sends requests to the API server, and converts errors to failures. */
-export class Transport {
-  readonly #connection: Connection;
+export class KubeTransport {
+  readonly #connection: KubeConnection;
   readonly #options: TransportOptions;
   readonly #http = new HttpClient();
 
-  constructor(connection: Connection, options: TransportOptions) {
+  constructor(connection: KubeConnection, options: TransportOptions) {
     this.#connection = connection;
     this.#options = options;
   }
@@ -42,11 +42,11 @@ export class Transport {
   async json(request: ApiRequest, signal?: AbortSignal): Promise<unknown> {
     for (let attempt = 1; ; attempt += 1) {
       try {
-        const response = await this.#open(request, signal, SILENCE);
+        const response = await this.#open(request, signal, SILENCE_MS);
         return JSON.parse(await text(response));
       } catch (error) {
         const failure = this.#failure(request, error, signal);
-        const pause = retryDelay(request, failure, attempt);
+        const pause = resendDelay(request, failure, attempt);
         if (pause === undefined) throw failure;
         await sleep(pause, signal);
       }
@@ -141,7 +141,7 @@ function statusIn(body: string, retryAfter: string | undefined): Status {
  * Milliseconds to wait before a request is sent again, or undefined when it must not be.
  * A token may be refused in the moment of its rotation: that is tried once more, at once.
  */
-export function retryDelay(
+export function resendDelay(
   { verb }: Pick<ApiRequest, 'verb'>,
   failure: Pick<KubeFailure, 'status' | 'retryable' | 'retryAfter'>,
   attempt: number,

@@ -14,7 +14,7 @@ export interface WatchedNamespacesOptions {
 }
 
 /** Milliseconds that the first list of a namespace may take. */
-const FIRST_LIST_TIMEOUT = 60_000;
+const FIRST_LIST_TIMEOUT_MS = 60_000;
 
 /** The namespaces in which the controller has work and permissions. It watches no others, so it needs no cluster-wide permissions. */
 export class WatchedNamespaces {
@@ -34,7 +34,7 @@ export class WatchedNamespaces {
     if (!this.#watched.has(namespace) && !(await this.hasAccess(namespace, signal))) return false;
     // Another reconcile may have started the watch during the access check.
     const { known } = this.#watched.get(namespace) ?? this.#begin(namespace);
-    await withTimeout(known, FIRST_LIST_TIMEOUT, () => {
+    await withTimeout(known, FIRST_LIST_TIMEOUT_MS, () => {
       const problem = informers.find((informer) => informer.lastError !== undefined)?.lastError;
       return new Failure(
         'kubernetes-unreachable',

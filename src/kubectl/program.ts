@@ -3,7 +3,7 @@ import { Command, CommanderError } from 'commander';
 import { asFailure, Failure, FAILURES, sentence, tonedLabel } from '../base/failure.ts';
 import { renderFor } from '../base/terminal.ts';
 import { isAlarming, words, type Words } from '../base/words.ts';
-import { HELP_LAYOUT, addTopics, explain, IN_TOPIC, type HelpText } from '../base/help.ts';
+import { HELP_LAYOUT, addTopics, addHelp, IN_TOPIC, type HelpText } from '../base/help.ts';
 import { causesOf, traceRequests } from '../base/verbose.ts';
 import { backupCommand } from './commands/backup.ts';
 import { browseCommand } from './commands/browse.ts';
@@ -134,7 +134,7 @@ export function rootCommand(version: string): Command {
     .helpCommand('help [name]', 'show the help of a command or a topic')
     .exitOverride();
   for (const option of programOptions()) program.addOption(option.helpGroup(IN_TOPIC));
-  return explain(program, HELP);
+  return addHelp(program, HELP);
 }
 
 function abortOnSignals(process: NodeJS.Process): AbortSignal {

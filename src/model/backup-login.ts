@@ -33,10 +33,10 @@ export function checkedRole(spec: Pick<ClusterSpec, 'external' | 'backup'>): str
 }
 
 /** Where backups read their snapshots. */
-export const SNAPSHOT_PATH = 'sys/storage/raft/snapshot';
+export const SNAPSHOT_POLICY_PATH = 'sys/storage/raft/snapshot';
 
 /** The only permission that backups need. */
-export const SNAPSHOT_POLICY = `path "${SNAPSHOT_PATH}" { capabilities = ["read"] }`;
+export const SNAPSHOT_POLICY = `path "${SNAPSHOT_POLICY_PATH}" { capabilities = ["read"] }`;
 
 /** A ServiceAccount as its tokens name it. */
 export function subjectOf({

@@ -20,7 +20,7 @@ const FOLDER = '/var/run/openbao';
  * The volumes with the credentials of a copy.
  * @param hasAwsToken whether the pod has a web identity token for AWS already
  */
-export function copyAccess({ target }: Pick<CopySpec, 'target'>, hasAwsToken = false): CopyAccess {
+export function copyCredentials({ target }: Pick<CopySpec, 'target'>, hasAwsToken = false): CopyAccess {
   const { credentialsSecretRef: ref, roleArn } = target;
   const needsToken = roleArn !== undefined && !hasAwsToken;
   const serviceAccountToken = { path: 'token', audience: 'sts.amazonaws.com', expirationSeconds: 3_600 };

@@ -20,7 +20,7 @@ export const EMERGENCY_POLICY = 'openbao-operator-emergency';
 export const EMERGENCY_MINUTES = 30;
 
 /** Milliseconds by which the clocks of plugin and operator may differ, and so the time for which a request is valid. */
-export const REQUEST_LIFE = 5 * 60_000;
+export const REQUEST_LIFE_MS = 5 * 60_000;
 
 /** Size of the requester's RSA key. RSA-OAEP then takes a token of up to 190 bytes. */
 export const KEY_BITS = 2_048;

@@ -80,13 +80,13 @@ function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Mem
     pod: name,
     uid,
     ...readiness,
-    serves: readiness.ready || serverOf(pod)?.ready === true,
+    serves: readiness.ready || serverContainerStatus(pod)?.ready === true,
     ...state,
     idle: isIdle(pod, { ...readiness, ...state }, now),
     down: isDown(pod, now),
-    settled: runningFor(pod, now) > START,
+    settled: runningFor(pod, now) > START_MS,
     // Every member is uninitialized at startup.
-    empty: labels['openbao-initialized'] === 'false' && runningFor(pod, now) > START,
+    empty: labels['openbao-initialized'] === 'false' && runningFor(pod, now) > START_MS,
     image: imageIn(pod) ?? '',
     current:
       !volumeLeaving &&
@@ -119,21 +119,21 @@ function isIdle(
   { ready, since, sealed }: Pick<Member, 'ready' | 'since' | 'sealed'>,
   now: Date,
 ) {
-  const runs = serverOf(pod)?.state?.running !== undefined;
-  return !ready && now.getTime() - since.getTime() > START && (!runs || sealed === true);
+  const runs = serverContainerStatus(pod)?.state?.running !== undefined;
+  return !ready && now.getTime() - since.getTime() > START_MS && (!runs || sealed === true);
 }
 
 function isDown(pod: Stored<Pod>, now: Date): boolean {
   const { ready, since } = readinessOf(pod);
   const isSealed = runningFor(pod, now) > 0 && pod.metadata.labels?.['openbao-sealed'] === 'true';
-  const limit = isNodeLost(pod) ? START : RESTART;
+  const limit = isNodeLost(pod) ? START_MS : RESTART_MS;
   return !ready && !isSealed && !failsBySidecar(pod) && now.getTime() - since.getTime() > limit;
 }
 
 /** Whether OpenBao is ready and another container is not. On a lost node all containers keep their last status. */
 function failsBySidecar(pod: Stored<Pod>): boolean {
   const { containerStatuses = [] } = pod.status ?? {};
-  return serverOf(pod)?.ready === true && containerStatuses.some(({ ready }) => !ready);
+  return serverContainerStatus(pod)?.ready === true && containerStatuses.some(({ ready }) => !ready);
 }
 
 /**
@@ -145,7 +145,7 @@ export function hasNeverUnsealed(pod: Stored<Pod>, now: Date): boolean {
   const { ready, since } = readinessOf(pod);
   const running = runningFor(pod, now);
   const isSealed = labels['openbao-sealed'] === 'true';
-  return isSealed && !ready && running > START && now.getTime() - since.getTime() >= running;
+  return isSealed && !ready && running > START_MS && now.getTime() - since.getTime() >= running;
 }
 
 function readinessOf(pod: Stored<Pod>): Pick<Member, 'ready' | 'since'> {
@@ -187,17 +187,17 @@ function stateIn(
 }
 
 /** Milliseconds that a member may take until it knows its data. */
-const START = 60_000;
+const START_MS = 60_000;
 /** Milliseconds that a restart may take, with the pull of an image. */
-const RESTART = 5 * START;
+const RESTART_MS = 5 * START_MS;
 
 function runningFor(pod: Stored<Pod>, now: Date): number {
-  const since = serverOf(pod)?.state?.running?.startedAt;
+  const since = serverContainerStatus(pod)?.state?.running?.startedAt;
   return since === undefined ? 0 : now.getTime() - new Date(since).getTime();
 }
 
 /** The status of OpenBao's container. A service mesh may have put its own first. */
-export function serverOf({ status }: Stored<Pod>): ContainerStatus | undefined {
+export function serverContainerStatus({ status }: Stored<Pod>): ContainerStatus | undefined {
   return status?.containerStatuses?.find(({ name }) => name === SERVER);
 }
 

@@ -166,11 +166,11 @@ export function memberAddresses(names: ClusterNames, replicas: number): string[]
 
 /** Where one member is reached. */
 export function addressOf(names: ClusterNames, member: string): string {
-  return `https://${hostOf(names, member)}:${API_PORT}`;
+  return `https://${memberHost(names, member)}:${API_PORT}`;
 }
 
 /** DNS name of a member inside the cluster. */
-export function hostOf({ internal, namespace }: ClusterNames, member: string): string {
+export function memberHost({ internal, namespace }: ClusterNames, member: string): string {
   return `${member}.${internal}.${namespace}.svc`;
 }
 

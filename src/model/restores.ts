@@ -14,15 +14,15 @@ export const OpenBaoRestores: Kind<OpenBaoRestore> = {
 };
 
 /** How far a restore is. */
-export type Phase = NonNullable<RestoreStatus['phase']>;
+export type RestorePhase = NonNullable<RestoreStatus['phase']>;
 
 /** Phases in which nothing else may happen to the cluster. */
-const ACTIVE: ReadonlySet<Phase> = new Set(['Preparing', 'Restoring', 'Settling']);
+const ACTIVE: ReadonlySet<RestorePhase> = new Set(['Preparing', 'Restoring', 'Settling']);
 /** The final phases. */
-const ENDS = ['Completed', 'Failed', 'Unknown'] as const satisfies readonly Phase[];
+const ENDS = ['Completed', 'Failed', 'Unknown'] as const satisfies readonly RestorePhase[];
 
 /** Whether a restore ends with this phase. */
-export function isEnd(phase: Phase): phase is (typeof ENDS)[number] {
+export function isEnd(phase: RestorePhase): phase is (typeof ENDS)[number] {
   return ENDS.some((end) => end === phase);
 }
 

@@ -8,7 +8,7 @@ import { noLeader, severalLeaders } from './no-leader.ts';
 import { leadershipSchema, OpenBaoNode, type ClusterAccess, type Leadership } from './node.ts';
 import { withinQuota } from './rate-limit.ts';
 import { socketPathOf } from './route.ts';
-import { LEADER, type Role } from './role.ts';
+import { LEADER, type ServerRole } from './role.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
 import { readState, type ServerState } from './state.ts';
 import type { SnapshotConnection } from './snapshot-connection.ts';
@@ -94,7 +94,7 @@ export async function leadershipOf(leader: OpenBaoNode, signal: AbortSignal): Pr
 function readLeadershipPinned(
   server: OpenBaoNode,
   signal: AbortSignal,
-  role: Role,
+  role: ServerRole,
 ): Promise<Fitting<OpenBaoNode>> {
   return firstToFit(
     { server, role },
@@ -134,7 +134,7 @@ interface Fitting<T> {
 }
 
 async function firstToFit<T extends { close(): void }>(
-  { server, role }: { readonly server: OpenBaoNode; readonly role: Role },
+  { server, role }: { readonly server: OpenBaoNode; readonly role: ServerRole },
   open: () => T,
   readLeadership: (connection: T) => Promise<Leadership | undefined>,
 ): Promise<Fitting<T>> {

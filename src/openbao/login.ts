@@ -76,7 +76,7 @@ async function useToken(node: OpenBaoNode, given: GivenToken, signal: AbortSigna
 }
 
 /** Milliseconds for renewing a token at a server that may be the cause of the failure. */
-const RENEWAL_AFTER_FAILURE = 3_000;
+const RENEWAL_AFTER_FAILURE_MS = 3_000;
 
 /**
  * Logs in, does the work, and ends the session. A given token is renewed afterwards, and verified only if the work is forbidden: it may be
@@ -104,7 +104,7 @@ export async function withLogin<T>(
     await renewToken(
       node,
       credentials,
-      AbortSignal.any([signal, AbortSignal.timeout(RENEWAL_AFTER_FAILURE)]),
+      AbortSignal.any([signal, AbortSignal.timeout(RENEWAL_AFTER_FAILURE_MS)]),
     );
     throw error;
   }

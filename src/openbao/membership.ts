@@ -23,7 +23,7 @@ const membersSchema = z.object({ data: z.object({ servers: z.record(z.string(), 
 export type KnownMember = Readonly<z.output<typeof memberSchema>>;
 
 /** The members that a leader has; undefined if the token may not read them, or autopilot is off. */
-export async function readMembers(
+export async function readAutopilotMembers(
   leader: OpenBaoNode,
   token: string,
   signal: AbortSignal,
@@ -35,7 +35,7 @@ export async function readMembers(
 }
 
 /** Milliseconds for each request. A silent server is asked up to four times, and must not hold up a restore. */
-const TIMEOUT = 5_000;
+const TIMEOUT_MS = 5_000;
 
 /** The given servers that do not get the leader's data. */
 export interface Absentees {
@@ -50,7 +50,7 @@ export interface Absentees {
 /**
  * Finds the servers that do not get the leader's data, and those among them that are no members.
  * @param leader the address at which it was found. That may be of a load balancer, so it is never one of them
- * @param members as {@link readMembers}. It is called only if a server is in doubt
+ * @param members as {@link readAutopilotMembers}. It is called only if a server is in doubt
  */
 export async function findAbsentees(
   cluster: ClusterAccess,
@@ -58,7 +58,7 @@ export async function findAbsentees(
   members: () => Promise<readonly KnownMember[] | undefined>,
   signal: AbortSignal,
 ): Promise<Absentees> {
-  const quick = { ...cluster, timeout: Math.min(cluster.timeout, TIMEOUT) };
+  const quick = { ...cluster, timeout: Math.min(cluster.timeout, TIMEOUT_MS) };
   const read = async (): Promise<ServerState[]> =>
     (await readLagging(quick, signal)).filter(({ address }) => address !== leader);
   const first = await read();

@@ -85,7 +85,7 @@ export const healthSchema = z
   );
 
 /** A server's `sys/health`. A sealed one reports neither id nor name of its cluster. */
-export type Health = Readonly<z.output<typeof healthSchema>>;
+export type ServerHealth = Readonly<z.output<typeof healthSchema>>;
 
 /** Reads the response to `sys/leader`. */
 export const leadershipSchema = z
@@ -189,7 +189,7 @@ export class OpenBaoNode {
   }
 
   /** State of this server; needs no token. */
-  health(signal?: AbortSignal): Promise<Health> {
+  health(signal?: AbortSignal): Promise<ServerHealth> {
     return this.#read('sys/health', healthSchema, signal, HEALTH_QUERY);
   }
 

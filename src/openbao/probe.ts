@@ -12,7 +12,7 @@ import { readState } from './state.ts';
 export const PROBE_PATH = 'sys/internal/ui/mounts';
 
 /** Milliseconds for the whole probe. It has to end before the timeout of its single requests. */
-const PROBE_TIMEOUT = 8_000;
+const PROBE_TIMEOUT_MS = 8_000;
 
 /**
  * What a probe has found:
@@ -31,7 +31,7 @@ export async function probeServer(
   address: string,
   signal: AbortSignal,
 ): Promise<Probe> {
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(PROBE_TIMEOUT)]);
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(PROBE_TIMEOUT_MS)]);
   const [found] = await withNodes({ ...access, addresses: [address] }, (nodes) =>
     Promise.all(nodes.map((node) => probe(node, deadline))),
   );
@@ -56,7 +56,7 @@ async function request(node: OpenBaoNode, deadline: AbortSignal): Promise<Probe>
   } catch (error) {
     // It has just reported its state, so the network is not the cause. An audit device may block.
     if (deadline.aborted)
-      return { outcome: 'fails', problem: `does not answer requests within ${PROBE_TIMEOUT / 1_000} s` };
+      return { outcome: 'fails', problem: `does not answer requests within ${PROBE_TIMEOUT_MS / 1_000} s` };
     if (!(error instanceof Refused)) return { outcome: 'unknown', problem: asFailure(error).message };
     const { httpStatus = 0, serverText } = error;
     const problem = `answers requests with ${httpStatus} "${serverText}"`;

@@ -4,7 +4,7 @@ import type { ClusterAccess } from './node.ts';
 import { readState, type ServerState } from './state.ts';
 
 /** Milliseconds within which a standby learns of a commit: with the next heartbeat of the leader. */
-const HEARTBEAT = 500;
+const HEARTBEAT_MS = 500;
 
 /**
  * Servers that do not have all data yet, or do not report it. All are read twice: by the second time each must have applied what
@@ -17,7 +17,7 @@ export function readLagging(cluster: ClusterAccess, signal: AbortSignal): Promis
     const newest = Math.max(...first.map(({ appliedIndex = 0 }) => appliedIndex));
     const isBehind = ({ appliedIndex = -1 }: ServerState): boolean => appliedIndex < newest;
     if (!first.some(isBehind)) return [];
-    await (cluster.standIn?.sleep ?? sleep)(HEARTBEAT, signal);
+    await (cluster.standIn?.sleep ?? sleep)(HEARTBEAT_MS, signal);
     return (await readAll()).filter(isBehind);
   });
 }

@@ -13,7 +13,7 @@ import { isForeign, isRefusedFor, refused, type Refusal } from './refusal.ts';
 import { leaveMarker, type RestoreMarker } from './restore-marker.ts';
 
 /** A verified snapshot to send. */
-export interface SnapshotUpload {
+export interface SnapshotToRestore {
   readonly bytes: number;
   /**
    * Sent only if it comes to its end: when it fails, the server gets no whole snapshot and keeps its data. The memory of a chunk
@@ -106,7 +106,7 @@ export async function checkRestorePolicy(
 export async function postSnapshot(
   leader: OpenBaoNode,
   token: string,
-  snapshot: SnapshotUpload,
+  snapshot: SnapshotToRestore,
   options: PostOptions,
 ): Promise<PostedSnapshot> {
   const { force, sealType, signal } = options;
@@ -157,12 +157,12 @@ export function mayBeApplied(error: unknown): error is Failure {
  * Milliseconds to wait for the server's consent, which keeps a large snapshot from being sent in vain. A proxy may not
  * forward the Expect header, and a server refuses a small one only after it has arrived.
  */
-const CONSENT = 1_000;
+const CONSENT_MS = 1_000;
 
 interface Post {
   readonly path: string;
   readonly token: string;
-  readonly snapshot: SnapshotUpload;
+  readonly snapshot: SnapshotToRestore;
   readonly signal: AbortSignal;
 }
 
@@ -178,7 +178,9 @@ async function upload(
     sameConnection: true,
   });
   const response = responseTo(request);
-  const consent = once(request, 'continue', { signal: AbortSignal.timeout(CONSENT) }).catch(() => undefined);
+  const consent = once(request, 'continue', { signal: AbortSignal.timeout(CONSENT_MS) }).catch(
+    () => undefined,
+  );
   const early = await Promise.race([response, consent.then(() => undefined)]);
   if (early) return early;
   const sent = sendBody(request, snapshot.chunks).then(

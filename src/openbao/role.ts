@@ -1,22 +1,22 @@
 import type { Leadership } from './node.ts';
 
 /** The role that a request needs. The server confirms it on the same connection. */
-export interface Role {
+export interface ServerRole {
   readonly name: 'leader' | 'standby';
   readonly fits: (leadership: Leadership) => boolean;
 }
 
 /** The active server. */
-export const LEADER: Role = { name: 'leader', fits: ({ isSelf }) => isSelf };
+export const LEADER: ServerRole = { name: 'leader', fits: ({ isSelf }) => isSelf };
 
 /** A standby of a cluster that has an active server. */
-export const STANDBY: Role = {
+export const STANDBY: ServerRole = {
   name: 'standby',
   fits: ({ isSelf, leaderAddress }) => !isSelf && leaderAddress !== '',
 };
 
 /** A standby that follows the given leader and has all that the leader had at that time. */
-export function caughtUpWith(leader: Leadership): Role {
+export function caughtUpWith(leader: Leadership): ServerRole {
   return {
     name: 'standby',
     fits: (leadership) =>
@@ -27,4 +27,4 @@ export function caughtUpWith(leader: Leadership): Role {
 }
 
 /** A standby, whether or not it has a leader. */
-export const SURVIVOR: Role = { name: 'standby', fits: ({ isSelf }) => !isSelf };
+export const SURVIVOR: ServerRole = { name: 'standby', fits: ({ isSelf }) => !isSelf };

@@ -4,19 +4,19 @@ import { words, type Words } from '../base/words.ts';
 import { leadershipOf, nodesOf } from './leader.ts';
 import type { SnapshotLimits } from './limits.ts';
 import type { ClusterAccess, Leadership, OpenBaoNode } from './node.ts';
-import { caughtUpWith, type Role } from './role.ts';
+import { caughtUpWith, type ServerRole } from './role.ts';
 import { readSnapshot, type ReadOptions, type SnapshotStream, type StandbyOptions } from './snapshot.ts';
 import { readState, type ServerState } from './state.ts';
 
 /** Milliseconds in which a standby has to have caught up: it hears within half a second what the leader has written. */
-const CATCH_UP_TIMEOUT = 5_000;
+const CATCH_UP_TIMEOUT_MS = 5_000;
 const POLL_INTERVAL = 250;
 /** Milliseconds in which a standby has to respond. A slow one is no good source. */
-const RESPONSE_TIMEOUT = 2_000;
+const RESPONSE_TIMEOUT_MS = 2_000;
 
 /** Which server gave a snapshot. */
 export interface SnapshotSource {
-  readonly role: Role['name'];
+  readonly role: ServerRole['name'];
   readonly address: string;
 }
 
@@ -91,11 +91,11 @@ async function findStandby(
 ): Promise<OpenBaoNode | undefined> {
   const nodes = await nodesOf(cluster);
   const others = nodes.filter(({ address }) => address !== leader.address);
-  const end = performance.now() + CATCH_UP_TIMEOUT;
+  const end = performance.now() + CATCH_UP_TIMEOUT_MS;
   let found: OpenBaoNode | undefined;
   try {
     for (;;) {
-      const inTime = AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT)]);
+      const inTime = AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]);
       const states = await Promise.all(others.map((node) => readState(node, inTime)));
       found = others[lastCaughtUp(states, before)];
       const mayCatchUp = states.some(({ role }) => role === 'standby') && performance.now() < end;

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { OpenBaoNode } from './node.ts';
-import { LEADER, STANDBY, type Role } from './role.ts';
+import { LEADER, STANDBY, type ServerRole } from './role.ts';
 import { ReplayServer } from './testing/replay-server.ts';
 import { watchRole } from './snapshot-watchdog.ts';
 
@@ -9,7 +9,7 @@ const follows = { ha_enabled: true, leader_address: 'https://bao-0:8200' };
 const knowsNoLeader = { ha_enabled: true };
 
 /** Watches a server that gives these responses to `sys/leader`, one after the other. Returns how often it had its role. */
-async function watch(role: Role, responses: readonly object[]): Promise<{ yes: number; end: unknown }> {
+async function watch(role: ServerRole, responses: readonly object[]): Promise<{ yes: number; end: unknown }> {
   const left = [...responses];
   const over = new AbortController();
   await using server = await ReplayServer.start(() => {
@@ -27,7 +27,7 @@ test('a standby that knows no leader is as good as silent: it may have been elec
   expect(await watch(STANDBY, [follows, knowsNoLeader, follows, {}])).toEqual({ yes: 2, end: undefined });
 });
 
-test.each<[string, Role, object[]]>([
+test.each<[string, ServerRole, object[]]>([
   ['lost the leadership', LEADER, [leads, follows, {}]],
   ['became leader', STANDBY, [follows, leads, {}]],
 ])('a server that %s is reported at once', async (description, role, responses) => {

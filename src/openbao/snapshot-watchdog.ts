@@ -3,12 +3,12 @@ import { sleep } from '../base/time.ts';
 import { pinConnection } from './leader.ts';
 import { abortedRead, exceededLimit, type SnapshotLimits } from './limits.ts';
 import type { OpenBaoNode } from './node.ts';
-import type { Role } from './role.ts';
+import type { ServerRole } from './role.ts';
 
 /** Milliseconds between two checks of the limits. */
-const LIMIT_CHECK_INTERVAL = 250;
+const LIMIT_CHECK_INTERVAL_MS = 250;
 /** Milliseconds between two checks of the role of a server. */
-const ROLE_POLL_INTERVAL = 500;
+const ROLE_POLL_INTERVAL_MS = 500;
 
 /** How much of the snapshot has come. */
 export interface Arrival {
@@ -19,7 +19,7 @@ export interface Arrival {
 /** A server that has to keep its role while a snapshot is read. */
 export interface Watched {
   readonly server: OpenBaoNode;
-  readonly role: Role;
+  readonly role: ServerRole;
 }
 
 /** When a server last confirmed its role. */
@@ -65,7 +65,7 @@ export class SnapshotWatchdog {
     this.#limits = limits;
     this.#isFromStandby = watched[0]?.role.name === 'standby';
     // The check comes after what has arrived meanwhile, so that a pause of this process is not taken for one of the server.
-    this.#timer = setInterval(() => setImmediate(() => this.#checkLimits()), LIMIT_CHECK_INTERVAL);
+    this.#timer = setInterval(() => setImmediate(() => this.#checkLimits()), LIMIT_CHECK_INTERVAL_MS);
     this.#signs = watched.map((each) => this.#watch(each));
   }
 
@@ -149,7 +149,7 @@ export class SnapshotWatchdog {
  */
 export async function watchRole(
   server: OpenBaoNode,
-  role: Role,
+  role: ServerRole,
   alive: () => void,
   signal: AbortSignal,
 ): Promise<void> {
@@ -158,7 +158,7 @@ export async function watchRole(
       await watchConnection(await pinConnection(server, signal, role), role, alive, signal);
     } catch (error) {
       if (error instanceof Failure && error.code === 'no-leader') throw error;
-      await sleep(ROLE_POLL_INTERVAL, signal).catch(() => undefined);
+      await sleep(ROLE_POLL_INTERVAL_MS, signal).catch(() => undefined);
     }
   }
 }
@@ -166,7 +166,7 @@ export async function watchRole(
 /** Polls over one connection, which leads to the same server each time, until it breaks. */
 async function watchConnection(
   connection: OpenBaoNode,
-  role: Role,
+  role: ServerRole,
   alive: () => void,
   signal: AbortSignal,
 ): Promise<never> {
@@ -174,7 +174,7 @@ async function watchConnection(
   try {
     alive();
     for (;;) {
-      await sleep(ROLE_POLL_INTERVAL, signal);
+      await sleep(ROLE_POLL_INTERVAL_MS, signal);
       const leadership = await connection.leadership(signal);
       if (leadership.isSelf !== isLeader) {
         const change = isLeader ? 'lost the leadership' : 'became leader';

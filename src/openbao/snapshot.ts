@@ -7,7 +7,7 @@ import type { SnapshotLimits } from './limits.ts';
 import type { OpenBaoNode } from './node.ts';
 import { withinQuota } from './rate-limit.ts';
 import { refused, errorTextOf } from './refusal.ts';
-import { LEADER, STANDBY, type Role } from './role.ts';
+import { LEADER, STANDBY, type ServerRole } from './role.ts';
 import type { SnapshotConnection, StreamedResponse } from './snapshot-connection.ts';
 
 export { DEFAULT_SNAPSHOT_LIMITS, type SnapshotLimits } from './limits.ts';
@@ -31,7 +31,7 @@ export interface SnapshotStream {
 /** What matters when a standby gives the snapshot. */
 export interface StandbyOptions {
   /** What it has to be when it begins. */
-  readonly role: Role;
+  readonly role: ServerRole;
   /** The active server. When it goes, the reader does too: the standby may be the one that is elected. Absent if there is none. */
   readonly leader?: OpenBaoNode;
 }

@@ -1,6 +1,6 @@
 import { asFailure, type Failure } from '../base/failure.ts';
 import { flag, words } from '../base/words.ts';
-import type { Health, OpenBaoNode, SealStatus } from './node.ts';
+import type { ServerHealth, OpenBaoNode, SealStatus } from './node.ts';
 import { ServerFailure } from './refusal.ts';
 import { isOlder } from '../base/version.ts';
 
@@ -12,7 +12,7 @@ export interface ServerState {
   readonly description: string;
   /** The active server that it knows; only of an active one or a standby, as all below. */
   readonly leaderAddress?: string;
-  readonly product?: Health['product'];
+  readonly product?: ServerHealth['product'];
   readonly version?: string;
   readonly clusterId?: string | undefined;
   readonly appliedIndex?: number;

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { TOKEN_NOTICE, type TokenEnd } from '../api/token-end.ts';
+import { TOKEN_NOTICE_MS, type TokenEnd } from '../api/token-end.ts';
 import { Failure } from '../base/failure.ts';
 import { byPlace, flag, joinWords, words, type Words } from '../base/words.ts';
 import type { OpenBaoNode } from './node.ts';
@@ -147,7 +147,7 @@ function endOf(data: TokenData, isRenewed: boolean): Renewal {
   if (!end) return {};
   const isPeriodic = isRenewed && period > 0 && limit === 0;
   const tokenEnd = { time: new Date(end).toISOString(), ...(isPeriodic && { periodic: true }) };
-  if (isPeriodic || (isRenewed && ttl * 1_000 > TOKEN_NOTICE)) return { tokenEnd };
+  if (isPeriodic || (isRenewed && ttl * 1_000 > TOKEN_NOTICE_MS)) return { tokenEnd };
   return {
     tokenEnd,
     warning: `the token expires at ${end}${isRenewed ? '' : ' and cannot be renewed'}. ${MAKE_PERIODIC}`,

@@ -46,7 +46,7 @@ const POLL_INTERVAL = 500;
  * Milliseconds after which a server has surely begun to apply the snapshot that it took, which makes it silent for 6 s.
  * Spent only where no marker distinguishes old data from new.
  */
-const APPLY_STARTED = 10_000;
+const APPLY_STARTED_MS = 10_000;
 
 /**
  * Waits until the snapshot is applied and every given member is back: all unsealed, one active, the others its standbys,
@@ -65,7 +65,7 @@ export async function waitUntilRestored(
   const wereSealed = new Set<string>();
   for (;;) {
     const elapsed = performance.now() - start;
-    const hasBegun = waited + elapsed > APPLY_STARTED;
+    const hasBegun = waited + elapsed > APPLY_STARTED_MS;
     const { states, markerState } = await observe(cluster, posted.marker, options);
     log(states);
     states.filter(({ role }) => role === 'sealed').forEach(({ address }) => wereSealed.add(address));

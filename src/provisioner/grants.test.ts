@@ -7,7 +7,7 @@ import { ApiFixture } from '../simulation/kubernetes/api-fixture.ts';
 import { Grants } from './grants.ts';
 import { OpenBaoTenants } from './tenant.ts';
 
-const GRANTEE = { role: 'tenant', account: 'controller', home: 'openbao-system' };
+const GRANTEE = { role: 'tenant', account: 'controller', operatorNamespace: 'openbao-system' };
 
 function tenantIn(namespace: string, pods: string): Stored<OpenBaoTenant> {
   const metadata = { name: 'team-a', namespace, generation: 1 };

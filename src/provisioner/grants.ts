@@ -7,10 +7,12 @@ import { ClusterRole, ResourceQuota, RoleBinding } from '../kube/kinds.ts';
 import type { Kind, KubeObject, KubeManifest, Stored } from '../kube/object.ts';
 import type { Logger } from '../telemetry/log.ts';
 
-/** Marks what the provisioner has made. Nothing else is ever changed or deleted. */
-const OURS = { 'app.kubernetes.io/managed-by': 'openbao-provisioner' } as const;
-/** Selects it, as for `kubectl -l`. */
-const OURS_SELECTOR = Object.entries(OURS).join().replace(',', '=');
+const MANAGED_BY = 'app.kubernetes.io/managed-by';
+const PROVISIONER = 'openbao-provisioner';
+/** The labels of the objects that the provisioner has made. It never changes or deletes another object. */
+const MANAGED_LABELS = { [MANAGED_BY]: PROVISIONER } as const;
+/** The selector for those objects, as for `kubectl -l`. */
+const MANAGED_SELECTOR = `${MANAGED_BY}=${PROVISIONER}`;
 
 /** The account that gets permissions, and the role that has them. */
 export interface Grantee {
@@ -18,14 +20,14 @@ export interface Grantee {
   readonly role: string;
   /** ServiceAccount of the controller. */
   readonly account: string;
-  /** Its namespace. */
-  readonly home: string;
+  /** The namespace of that ServiceAccount. */
+  readonly operatorNamespace: string;
 }
 
 /** Informers for the objects that {@link Grants} creates. The caller runs them. */
 export function watchGrants(client: KubeClient, log: Logger): Informer<KubeObject>[] {
   const kinds: readonly Kind<KubeObject>[] = [RoleBinding, ResourceQuota];
-  return kinds.map((kind) => new Informer(client, kind, { log, labels: OURS_SELECTOR }));
+  return kinds.map((kind) => new Informer(client, kind, { log, labels: MANAGED_SELECTOR }));
 }
 
 /** Grants and revokes the controller's permissions in the namespaces that it manages. */
@@ -39,12 +41,12 @@ export class Grants {
   }
 
   /** Creates or deletes the controller's RoleBinding in a namespace. */
-  async settleRights(namespace: string, isServed: boolean, signal: AbortSignal): Promise<void> {
-    const { role, account, home } = this.#grantee;
-    const there = await this.#client.get(RoleBinding, { namespace, name: role }, signal);
+  async reconcileRoleBinding(namespace: string, isServed: boolean, signal: AbortSignal): Promise<void> {
+    const { role, account, operatorNamespace } = this.#grantee;
+    const existing = await this.#client.get(RoleBinding, { namespace, name: role }, signal);
     if (!isServed) {
-      if (there === undefined || !matches(there.metadata.labels, OURS)) return;
-      await this.#client.delete(RoleBinding, there.metadata, { uid: there.metadata.uid }, signal);
+      if (existing === undefined || !matches(existing.metadata.labels, MANAGED_LABELS)) return;
+      await this.#client.delete(RoleBinding, existing.metadata, { uid: existing.metadata.uid }, signal);
       return;
     }
     const owner = await this.#client.get(ClusterRole, { name: role }, signal);
@@ -53,14 +55,14 @@ export class Grants {
       metadata: {
         namespace,
         name: role,
-        labels: OURS,
+        labels: MANAGED_LABELS,
         // Owned by the role, so it is deleted when the chart is uninstalled.
         ownerReferences: [{ apiVersion, kind, name: role, uid: owner?.metadata.uid ?? '' }],
       },
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name: role },
-      subjects: [{ kind: 'ServiceAccount', name: account, namespace: home }],
+      subjects: [{ kind: 'ServiceAccount', name: account, namespace: operatorNamespace }],
     };
-    if (!matches(there, binding)) await this.#client.apply(RoleBinding, binding, signal);
+    if (!matches(existing, binding)) await this.#client.apply(RoleBinding, binding, signal);
   }
 
   /**
@@ -82,7 +84,7 @@ export class Grants {
       const refusal = await refusalOf(this.#client.apply(ResourceQuota, quota, signal));
       if (refusal !== undefined) refused.set(tenant, refusal);
     }
-    const ours = { namespace, labels: OURS_SELECTOR };
+    const ours = { namespace, labels: MANAGED_SELECTOR };
     for (const { metadata } of await this.#client.list(ResourceQuota, ours, signal)) {
       if (wanted.has(metadata.name)) continue;
       await this.#client.delete(ResourceQuota, metadata, { uid: metadata.uid }, signal);
@@ -92,16 +94,17 @@ export class Grants {
 
   /** Sorts the operator's tenants first, so that their quotas are set even if others fail. */
   #inOrder(tenants: readonly Stored<OpenBaoTenant>[]): Stored<OpenBaoTenant>[] {
-    const isOurs = ({ metadata }: OpenBaoTenant): boolean => metadata.namespace === this.#grantee.home;
+    const isOurs = ({ metadata }: OpenBaoTenant): boolean =>
+      metadata.namespace === this.#grantee.operatorNamespace;
     return [...tenants.filter(isOurs), ...tenants.filter((tenant) => !isOurs(tenant))];
   }
 
   /** The name depends on the tenant's namespace, because the owners of a namespace may choose the name of one of the operator's tenants. */
   #quotaOf(namespace: string, { metadata, spec }: OpenBaoTenant): KubeManifest<ResourceQuota> | undefined {
     if (spec?.quota === undefined) return undefined;
-    const prefix = metadata.namespace === this.#grantee.home ? 'openbao' : 'own-openbao';
+    const prefix = metadata.namespace === this.#grantee.operatorNamespace ? 'openbao' : 'own-openbao';
     return {
-      metadata: { namespace, name: `${prefix}-${metadata.name}`, labels: OURS },
+      metadata: { namespace, name: `${prefix}-${metadata.name}`, labels: MANAGED_LABELS },
       spec: { hard: spec.quota },
     };
   }

@@ -3,20 +3,20 @@ import type { OpenBaoTenant } from '../api/tenant.ts';
 import { requireVariable } from '../base/environment.ts';
 import { matches } from '../kube/apply.ts';
 import { KubeClient } from '../kube/client.ts';
-import { connect } from '../kube/connect.ts';
-import { runController, type Result, type Source, watches } from '../kube/controller.ts';
+import { connectToKubernetes } from '../kube/connect.ts';
+import { runController, type Result, type WatchSource, watches } from '../kube/controller.ts';
 import { Informer } from '../kube/informer.ts';
 import type { KubeObject, Stored } from '../kube/object.ts';
 import type { Logger } from '../telemetry/log.ts';
 import { createMetrics } from '../telemetry/metrics.ts';
 import { serveTelemetry, telemetryPort } from '../telemetry/server.ts';
 import { Grants, refusalOf, watchGrants } from './grants.ts';
-import { isAllowed, OpenBaoClusters, OpenBaoTenants, statusOf, targetOf } from './tenant.ts';
+import { isAllowed, ClustersByNamespace, OpenBaoTenants, tenantStatus, targetNamespaceOf } from './tenant.ts';
 
 /** Namespaces reconciled at the same time. */
 const WORKERS = 2;
 /** Milliseconds after which a namespace is reconciled although nothing changed: its RoleBinding may have been edited. */
-const PERIOD = 5 * 60_000;
+const PERIOD_MS = 5 * 60_000;
 /** The same for a namespace that is missing or not ready. */
 const RETRY_INTERVAL = 30_000;
 
@@ -31,15 +31,19 @@ export async function runProvisioner(
   signal: AbortSignal,
 ): Promise<void> {
   const need = (name: string): string => requireVariable(env, name);
-  const home = need('POD_NAMESPACE');
-  const grantee = { home, role: need('OPERATOR_TENANT_ROLE'), account: need('OPERATOR_ACCOUNT') };
+  const operatorNamespace = need('POD_NAMESPACE');
+  const grantee = {
+    operatorNamespace,
+    role: need('OPERATOR_TENANT_ROLE'),
+    account: need('OPERATOR_ACCOUNT'),
+  };
   const audience = audienceIn(env);
   const metrics = createMetrics();
-  const client = new KubeClient(await connect(env), { agent: 'openbao-provisioner', metrics });
+  const client = new KubeClient(await connectToKubernetes(env), { agent: 'openbao-provisioner', metrics });
   const grants = new Grants(client, grantee);
   const tenants = new Informer(client, OpenBaoTenants, { log });
   const isRequired = env.OPERATOR_TENANTS === 'Required';
-  const clusters = new Informer(client, OpenBaoClusters, { log, ...(isRequired && { namespaces: [] }) });
+  const clusters = new Informer(client, ClustersByNamespace, { log, ...(isRequired && { namespaces: [] }) });
   // Their tenants may have been deleted while the provisioner was not running.
   const given = watchGrants(client, log);
   const informers = [tenants, clusters, ...given];
@@ -52,22 +56,24 @@ export async function runProvisioner(
   });
 
   const reconcile = async (namespace: string, stopped: AbortSignal): Promise<Result> => {
-    const asking = tenants.list().filter((tenant) => targetOf(tenant) === namespace && !isGoing(tenant));
-    const allowed = asking.filter((tenant) => isAllowed(tenant, home));
+    const asking = tenants
+      .list()
+      .filter((tenant) => targetNamespaceOf(tenant) === namespace && !isGoing(tenant));
+    const allowed = asking.filter((tenant) => isAllowed(tenant, operatorNamespace));
     const isServed = allowed.length > 0 || clusters.list(namespace).length > 0;
-    const problem = await refusalOf(grants.settleRights(namespace, isServed, stopped));
+    const problem = await refusalOf(grants.reconcileRoleBinding(namespace, isServed, stopped));
     const refused = await grants.limit(namespace, allowed, stopped);
     for (const tenant of asking) {
-      const refusal = isAllowed(tenant, home) ? (problem ?? refused.get(tenant)) : undefined;
-      const status = statusOf(tenant, { home, audience, now: new Date() }, refusal);
+      const refusal = isAllowed(tenant, operatorNamespace) ? (problem ?? refused.get(tenant)) : undefined;
+      const status = tenantStatus(tenant, { operatorNamespace, audience, now: new Date() }, refusal);
       if (!matches(tenant.status, status)) {
         await client.applyStatus(OpenBaoTenants, tenant.metadata, status, stopped);
       }
     }
-    return { requeueAfter: problem === undefined && refused.size === 0 ? PERIOD : RETRY_INTERVAL };
+    return { requeueAfter: problem === undefined && refused.size === 0 ? PERIOD_MS : RETRY_INTERVAL };
   };
   const sources = [
-    watches(tenants, (tenant) => [targetOf(tenant)]),
+    watches(tenants, (tenant) => [targetNamespaceOf(tenant)]),
     ...[clusters, ...given].map(createdOrDeleted),
   ];
   const options = { name: 'tenant', workers: WORKERS, sources, reconcile, log, metrics };
@@ -80,7 +86,7 @@ export async function runProvisioner(
 }
 
 /** The namespaces in which objects are created or deleted. Updates are ignored: clusters and quotas have many. */
-function createdOrDeleted(informer: Informer<KubeObject>): Source {
+function createdOrDeleted(informer: Informer<KubeObject>): WatchSource {
   const namespaceOf = ({ metadata }: KubeObject): string => metadata?.namespace ?? '';
   return {
     synced: informer.synced,

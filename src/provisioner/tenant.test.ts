@@ -2,9 +2,13 @@ import { expect, test } from '@jest/globals';
 import { API_VERSION } from '../api/cluster/resource.ts';
 import type { OpenBaoTenant } from '../api/tenant.ts';
 import type { Stored } from '../kube/object.ts';
-import { statusOf } from './tenant.ts';
+import { tenantStatus } from './tenant.ts';
 
-const AROUND = { home: 'openbao-system', audience: 'bao', now: new Date('2026-01-02T03:04:05Z') };
+const AROUND = {
+  operatorNamespace: 'openbao-system',
+  audience: 'bao',
+  now: new Date('2026-01-02T03:04:05Z'),
+};
 
 function tenantIn(namespace: string, targetNamespace?: string): Stored<OpenBaoTenant> {
   return {
@@ -29,7 +33,7 @@ test.each([
 ])(
   'a tenant in %s that asks for %s gets %s, and its status has the audience',
   (namespace, target, served) => {
-    const status = statusOf(tenantIn(namespace, target), AROUND);
+    const status = tenantStatus(tenantIn(namespace, target), AROUND);
     expect(status).toMatchObject({ observedGeneration: 2, audience: 'bao' });
     expect(status.conditions?.find(({ type }) => type === 'Ready')).toMatchObject({
       status: 'True',
@@ -39,7 +43,7 @@ test.each([
 );
 
 test('a tenant does not get the namespace of another one', () => {
-  const status = statusOf(tenantIn('team-a', 'team-b'), AROUND);
+  const status = tenantStatus(tenantIn('team-a', 'team-b'), AROUND);
   expect(status).not.toHaveProperty('audience');
   expect(status.conditions?.map(({ type, status: is }) => [type, is])).toEqual([
     ['Ready', 'False'],

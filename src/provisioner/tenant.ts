@@ -12,7 +12,7 @@ export const OpenBaoTenants: Kind<OpenBaoTenant> = {
 };
 
 /** OpenBaoClusters, of which only the namespace matters here. */
-export const OpenBaoClusters: Kind<KubeObject> = {
+export const ClustersByNamespace: Kind<KubeObject> = {
   apiVersion: API_VERSION,
   kind: 'OpenBaoCluster',
   plural: 'openbaoclusters',
@@ -22,34 +22,34 @@ export const OpenBaoClusters: Kind<KubeObject> = {
 /** The provisioner's settings for reconciling a tenant. */
 export interface TenantContext {
   /** The operator's namespace. Tenants in it were created by its administrators. */
-  readonly home: string;
+  readonly operatorNamespace: string;
   /** Audience of the tokens that backups log in with. */
   readonly audience: string;
   readonly now: Date;
 }
 
 /** The namespace that a tenant asks for. */
-export function targetOf({ metadata, spec }: OpenBaoTenant): string {
+export function targetNamespaceOf({ metadata, spec }: OpenBaoTenant): string {
   return spec?.targetNamespace ?? metadata.namespace;
 }
 
 /** Whether it may have that namespace. */
-export function isAllowed(tenant: OpenBaoTenant, home: string): boolean {
+export function isAllowed(tenant: OpenBaoTenant, operatorNamespace: string): boolean {
   const { namespace } = tenant.metadata;
-  return namespace === home || namespace === targetOf(tenant);
+  return namespace === operatorNamespace || namespace === targetNamespaceOf(tenant);
 }
 
 /**
  * The status of a tenant: whether it is served, and what its roles in OpenBao have to bind.
  * @param problem why its namespace could not be made ready
  */
-export function statusOf(
+export function tenantStatus(
   tenant: Stored<OpenBaoTenant>,
-  { home, audience, now }: TenantContext,
+  { operatorNamespace, audience, now }: TenantContext,
   problem?: string,
 ): TenantStatus {
   const { generation } = tenant.metadata;
-  const isServed = isAllowed(tenant, home) && problem === undefined;
+  const isServed = isAllowed(tenant, operatorNamespace) && problem === undefined;
   const findings = isServed ? served(tenant) : refused(tenant, problem);
   return {
     observedGeneration: generation,
@@ -59,7 +59,7 @@ export function statusOf(
 }
 
 function served(tenant: OpenBaoTenant): TenantFinding[] {
-  const message = `OpenBaoClusters in ${targetOf(tenant)} are served`;
+  const message = `OpenBaoClusters in ${targetNamespaceOf(tenant)} are served`;
   return [
     { type: 'Ready', status: 'True', reason: 'Served', message },
     { type: 'Stalled', status: 'False', reason: 'Served', message },
@@ -68,7 +68,7 @@ function served(tenant: OpenBaoTenant): TenantFinding[] {
 
 function refused(tenant: OpenBaoTenant, problem: string | undefined): TenantFinding[] {
   const foreign =
-    `spec.targetNamespace: ${targetOf(tenant)} is not the namespace of this OpenBaoTenant: ` +
+    `spec.targetNamespace: ${targetNamespaceOf(tenant)} is not the namespace of this OpenBaoTenant: ` +
     `leave it out to get ${tenant.metadata.namespace}`;
   const reason = problem === undefined ? 'ForeignNamespace' : 'NamespaceNotReady';
   const finding = { reason, message: problem ?? foreign } as const;

@@ -1,11 +1,11 @@
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from '@jest/globals';
-import type { Scope } from '../archive/opened-backup.ts';
+import type { ReadScope } from '../archive/opened-backup.ts';
 import { field, stateEntry, varint } from '../archive/testing/entries.ts';
 import { pack, snapshotFiles } from '../archive/testing/generate.ts';
 import { Failure } from '../base/failure.ts';
 import { WrongKey } from './failures.ts';
-import { readBackup, type BackupInput } from './read-backup.ts';
+import { readBackup, type SnapshotToRead } from './read-backup.ts';
 import { sealBlob } from './testing/ciphers.ts';
 import { compressed, Namespace } from './testing/namespace.ts';
 import {
@@ -33,7 +33,7 @@ const whole = storage.snapshot();
 const wrongKeys = { sealKeys: [storage.bytes(32)], rootKeys: [storage.bytes(32)] };
 
 /** Why the secrets of a snapshot are not listed. That must be known quickly, and show no value or key. */
-async function failureOf(snapshot: Buffer, changes: Partial<BackupInput> = {}): Promise<Failure> {
+async function failureOf(snapshot: Buffer, changes: Partial<SnapshotToRead> = {}): Promise<Failure> {
   const input = inputOf(storage, { chunks: lent([snapshot]), ...changes });
   const before = process.cpuUsage();
   const outcome = await outcomeOf(readBackup(input, EVERYTHING).then(({ backup }) => secretsIn(backup)));
@@ -155,7 +155,7 @@ describe('a length that lies', () => {
   });
 });
 
-test.each<Scope>([EVERYTHING, { kind: 'secret', path: 'secret/db' }])(
+test.each<ReadScope>([EVERYTHING, { kind: 'secret', path: 'secret/db' }])(
   'metadata with the name of another secret does not hide its own, in the scope $kind',
   async (scope) => {
     const changed = storage.clone();

@@ -20,7 +20,7 @@ import { VersionedEngine } from './kv/versioned-engine.ts';
 import { mountStorage } from './mount-storage.ts';
 import type { ChildNamespace, NamespaceStorage } from './namespace-storage.ts';
 import { OtherEngine } from './other-engine.ts';
-import { asAuditDevice, asMount, type AuditDevice } from './tables.ts';
+import { asAuditDevice, asMount, type StoredAuditDevice } from './tables.ts';
 
 type EnginePath = Pick<SecretLocation, 'namespace' | 'mount'>;
 
@@ -69,9 +69,9 @@ export class CollectedBackup implements OpenedBackup {
   }
 
   /** The audit devices by their paths. A sandbox has none, so only the reader shows them. */
-  auditDevices(): Promise<[string, AuditDevice][]> {
+  auditDevices(): Promise<[string, StoredAuditDevice][]> {
     return Promise.try(() =>
-      Array.from(this.#storage('').table('audit'), ([path, device]): [string, AuditDevice] => [
+      Array.from(this.#storage('').table('audit'), ([path, device]): [string, StoredAuditDevice] => [
         path,
         asAuditDevice(device),
       ]),

@@ -1,13 +1,13 @@
 import { engineOf, isKv } from '../api/kv-engine.ts';
 import { isBuiltIn } from '../archive/lasting-entries.ts';
-import type { Scope } from '../archive/opened-backup.ts';
+import type { ReadScope } from '../archive/opened-backup.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import type { StreamEnd } from './entry-stream.ts';
 import { malformedSnapshot, UnknownLayout, WrongKey } from './failures.ts';
 import { keyAfter } from './folders.ts';
 import { Keyring, unseal, type Keys } from './keys.ts';
 import { PlainEngine } from './kv/plain-engine.ts';
-import { Selection, type LatestScope } from './kv/selection.ts';
+import { KvSelection, type LatestScope } from './kv/selection.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
 import { isCoreEntry, isPolicy, isRole, NamespaceStorage } from './namespace-storage.ts';
 import { OtherEngine } from './other-engine.ts';
@@ -34,7 +34,7 @@ export class Collector {
   /** Whether the scope has the policies, and the roles of auth methods. */
   readonly hasPolicies: boolean;
   readonly hasRoles: boolean;
-  readonly #scope: Scope | LatestScope;
+  readonly #scope: ReadScope | LatestScope;
   readonly #keys: Keys;
   readonly #unpacker = new Unpacker();
   /** The secrets engines of the scope, by the beginnings of their keys. */
@@ -48,7 +48,7 @@ export class Collector {
   #keyring: Keyring | undefined;
   #held = 0;
 
-  constructor(scope: Scope | LatestScope, keys: Keys) {
+  constructor(scope: ReadScope | LatestScope, keys: Keys) {
     this.#scope = scope;
     this.#keys = keys;
     // Any beginning of a path may be a namespace.
@@ -152,7 +152,7 @@ export class Collector {
     if (mount.tainted) return new UnknownLayout(`has ${what} that was being disabled or moved`);
     if (isKv(mount) && !['', '1', '2'].includes(mount.options?.version ?? ''))
       return new UnknownLayout('has a KV engine of an unknown version');
-    const selection = new Selection(this.#scope, mount.path, isInChild);
+    const selection = new KvSelection(this.#scope, mount.path, isInChild);
     const hold = (bytes: Buffer): Buffer => this.#hold(bytes);
     const input = { prefix, mount, selection, keyring: this.#requireKeyring(), hold };
     if (!isKv(mount)) return new OtherEngine(input);

@@ -1,14 +1,14 @@
 import { UnknownLayout } from './failures.ts';
 
 /** One of two snapshots. */
-export type Side = 0 | 1;
+export type MergeSide = 0 | 1;
 
 /** Gets the entries of two snapshots in the order of their keys. A value is valid only until the call returns. */
 export interface MergeListener {
   /** Both have this entry, with the same bytes. */
   shared(key: string, value: Buffer): void;
   /** The other snapshot lacks this entry, or has other bytes in it. */
-  own(side: Side, key: string, value: Buffer): void;
+  own(side: MergeSide, key: string, value: Buffer): void;
 }
 
 /** One chunk of a snapshot unpacks to a few MiB. */
@@ -18,7 +18,7 @@ const MAX_WAITING_MIB = 128;
 export class EntryMerge {
   readonly #listener: MergeListener;
   readonly #hasEnded = [false, false];
-  #ahead: Side = 0;
+  #ahead: MergeSide = 0;
   #waiting: { readonly key: string; readonly value: Buffer }[] = [];
   #waitingBytes = 0;
   /** Index of the first entry that still waits. */
@@ -29,12 +29,12 @@ export class EntryMerge {
   }
 
   /** The snapshot to read on in; undefined once both have ended. */
-  get next(): Side | undefined {
+  get next(): MergeSide | undefined {
     return [otherThan(this.#ahead), this.#ahead].find((side) => !this.#hasEnded[side]);
   }
 
   /** Takes the next entry of a snapshot. */
-  add(side: Side, key: string, value: Buffer): void {
+  add(side: MergeSide, key: string, value: Buffer): void {
     const twin = side === this.#ahead ? undefined : this.#passUntil(key);
     if (twin === undefined && !this.#hasEnded[otherThan(side)]) this.#wait(side, key, value);
     else if (twin?.key === key && twin.value.equals(value)) {
@@ -44,7 +44,7 @@ export class EntryMerge {
   }
 
   /** Call it after the last entry of a snapshot. */
-  end(side: Side): void {
+  end(side: MergeSide): void {
     this.#hasEnded[side] = true;
     if (this.#hasEnded[otherThan(this.#ahead)]) this.#passUntil(undefined);
   }
@@ -59,7 +59,7 @@ export class EntryMerge {
     return undefined;
   }
 
-  #wait(side: Side, key: string, value: Buffer): void {
+  #wait(side: MergeSide, key: string, value: Buffer): void {
     this.#ahead = side;
     this.#waitingBytes += key.length + value.length;
     if (this.#waitingBytes > MAX_WAITING_MIB * 2 ** 20)
@@ -68,6 +68,6 @@ export class EntryMerge {
   }
 }
 
-function otherThan(side: Side): Side {
+function otherThan(side: MergeSide): MergeSide {
   return side === 0 ? 1 : 0;
 }

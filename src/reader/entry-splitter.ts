@@ -1,4 +1,4 @@
-import { fieldsOf, varintAt } from '../archive/protobuf.ts';
+import { parseFields, varintAt } from '../archive/protobuf.ts';
 import { entryAt } from '../archive/state.ts';
 import type { Failure } from '../base/failure.ts';
 import { malformedSnapshot, UnknownLayout } from './failures.ts';
@@ -90,7 +90,7 @@ function valueIn(bytes: Buffer, keyEnd: number, end: number): Buffer {
   if (keyEnd === end) return EMPTY;
   const length = bytes[keyEnd] === VALUE_TAG ? varintAt(bytes, keyEnd + 1) : undefined;
   if (length !== undefined && length.end + length.value === end) return bytes.subarray(length.end, end);
-  const hasNewField = fieldsOf(bytes.subarray(keyEnd, end))?.some(({ number }) => number > 2) === true;
+  const hasNewField = parseFields(bytes.subarray(keyEnd, end))?.some(({ number }) => number > 2) === true;
   throw hasNewField ? new UnknownLayout('has entries with an unknown field') : wrongLength();
 }
 

@@ -1,7 +1,7 @@
 import { UnreadableEntry, type MountStorage } from '../archive/opened-backup.ts';
 import { UnknownLayout } from './failures.ts';
 import type { Keyring } from './keys.ts';
-import { keyOf, nameIn } from './namespace-storage.ts';
+import { encodeKeyPart, decodeKeyPart } from './namespace-storage.ts';
 import type { StoredMount } from './tables.ts';
 
 /** The encrypted entries of one mount. */
@@ -17,13 +17,13 @@ export interface HeldEntries {
 /** Decrypts the entries of a mount on demand. */
 export function mountStorage({ prefix, entries, mount, keyring }: HeldEntries): MountStorage {
   const read = (name: string): Buffer | undefined => {
-    const value = entries.get(keyOf(name));
+    const value = entries.get(encodeKeyPart(name));
     if (value === undefined) return undefined;
-    const plaintext = keyring.decrypt(prefix + keyOf(name), value);
+    const plaintext = keyring.decrypt(prefix + encodeKeyPart(name), value);
     if (plaintext !== undefined) return plaintext;
     // Vault Enterprise encrypts the entries of such a mount a second time, with its seal.
     if (mount.seal_wrap) throw new UnknownLayout('has an entry that may be encrypted by the seal');
     throw new UnreadableEntry(`${mount.path}: one of its stored entries is damaged`);
   };
-  return { keys: Array.from(entries.keys(), nameIn), read: (name) => Promise.try(read, name) };
+  return { keys: Array.from(entries.keys(), decodeKeyPart), read: (name) => Promise.try(read, name) };
 }

@@ -48,12 +48,12 @@ export function isRole(key: string): boolean {
 }
 
 /** A text as it stands in the key of an entry. */
-export function keyOf(name: string): string {
+export function encodeKeyPart(name: string): string {
   return Buffer.from(name).toString('latin1');
 }
 
 /** The text that a part of an entry's key stands for. */
-export function nameIn(key: string): string {
+export function decodeKeyPart(key: string): string {
   return Buffer.from(key, 'latin1').toString();
 }
 
@@ -122,7 +122,7 @@ export class NamespaceStorage {
     const policies = new Map<string, string>();
     for (const [key, value] of this.entries) {
       if (!key.startsWith(folder)) continue;
-      const name = nameIn(key.slice(folder.length));
+      const name = decodeKeyPart(key.slice(folder.length));
       const text =
         kind === 'acl'
           ? this.#listedText(name, this.#parse(key, value, aclPolicySchema, 'a policy'), time)
@@ -134,7 +134,7 @@ export class NamespaceStorage {
 
   /** What an ACL policy has besides its text. */
   policySettings(name: string): PolicySettings {
-    const key = POLICY_FOLDERS.acl + keyOf(name);
+    const key = POLICY_FOLDERS.acl + encodeKeyPart(name);
     const value = this.entries.get(key);
     const stored = value && this.#parse(key, value, aclPolicySchema, 'a policy');
     return policySettingsIn({

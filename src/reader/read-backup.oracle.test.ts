@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
-import type { Scope } from '../archive/opened-backup.ts';
-import { fieldsOf } from '../archive/protobuf.ts';
+import type { ReadScope } from '../archive/opened-backup.ts';
+import { parseFields } from '../archive/protobuf.ts';
 import { field } from '../archive/testing/entries.ts';
 import { Failure } from '../base/failure.ts';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
 import { STORED_ROOT_KEY } from './keys.ts';
-import { readBackup, type BackupInput, type ReadBackup } from './read-backup.ts';
+import { readBackup, type SnapshotToRead, type ReadBackup } from './read-backup.ts';
 import { readPair } from './read-pair.ts';
 import { openBlob, sealBlob } from './testing/ciphers.ts';
 import { RandomCluster, type WrittenSecret } from './testing/random-cluster.ts';
@@ -46,7 +46,7 @@ const KINDS = [
   ],
 ];
 
-function chunked(random: Random, { storage }: RandomCluster, snapshot: Buffer): BackupInput {
+function chunked(random: Random, { storage }: RandomCluster, snapshot: Buffer): SnapshotToRead {
   return inputOf(storage, { chunks: lent(random.chunks(snapshot)) });
 }
 
@@ -104,7 +104,7 @@ async function askAll({ backup }: ReadBackup): Promise<void> {
 async function expectRightOrFailure(
   random: Random,
   cluster: RandomCluster,
-  inputs: { readonly good: BackupInput; readonly bad: BackupInput },
+  inputs: { readonly good: SnapshotToRead; readonly bad: SnapshotToRead },
   leeway: Leeway,
 ): Promise<void> {
   const settled = async <T>(promise: Promise<T>): Promise<T | Failure> => {
@@ -112,7 +112,7 @@ async function expectRightOrFailure(
     if (outcome instanceof Failure) requireDiscreet(outcome, cluster.storage);
     return outcome;
   };
-  const check = async (scope: Scope, secrets: readonly WrittenSecret[]): Promise<void> => {
+  const check = async (scope: ReadScope, secrets: readonly WrittenSecret[]): Promise<void> => {
     const read = await settled(readBackup(inputs.bad, scope));
     if (read instanceof Failure) return;
     if (scope === EVERYTHING) await settled(askAll(read));
@@ -180,7 +180,7 @@ test(
 
 /** The name in the metadata of a secret; undefined if that cannot be parsed. */
 function nameIn(metadata: Buffer): string | undefined {
-  return fieldsOf(metadata)
+  return parseFields(metadata)
     ?.findLast(({ number }) => number === 1)
     ?.value.toString();
 }

@@ -1,13 +1,13 @@
 /** Reads a snapshot without a server, in the one pass that verifies it. Keys and values stay in memory. */
 import type { VerifiedArchive } from '../archive/archive.ts';
-import type { Scope } from '../archive/opened-backup.ts';
+import type { ReadScope } from '../archive/opened-backup.ts';
 import { CollectedBackup } from './collected-backup.ts';
 import { Collector } from './collector.ts';
 import { EntryStream, type StreamEnd } from './entry-stream.ts';
 import type { Keys } from './keys.ts';
 
 /** A snapshot to read. */
-export interface BackupInput {
+export interface SnapshotToRead {
   /** Names it in the failures of a pair. */
   readonly key: string;
   /** Its bytes. Each chunk is done with before the next is requested. */
@@ -27,7 +27,7 @@ export interface ReadBackup {
  * Verifies a snapshot to its last byte, and keeps what a scope needs.
  * @throws {Failure} `snapshot-unproven` if it is damaged; only otherwise `WrongKey` or `UnknownLayout`
  */
-export async function readBackup(input: BackupInput, scope: Scope): Promise<ReadBackup> {
+export async function readBackup(input: SnapshotToRead, scope: ReadScope): Promise<ReadBackup> {
   const collector = new Collector(scope, input.keys);
   await using stream = new EntryStream(await input.chunks(), (key, value) => collector.add(key, value));
   for (;;) {
@@ -37,7 +37,7 @@ export async function readBackup(input: BackupInput, scope: Scope): Promise<Read
 }
 
 /** What a collector has of a snapshot that has ended. */
-export function resultOf(collector: Collector, end: StreamEnd, { key, time }: BackupInput): ReadBackup {
+export function resultOf(collector: Collector, end: StreamEnd, { key, time }: SnapshotToRead): ReadBackup {
   collector.end(key, end);
   return { archive: end.archive, backup: new CollectedBackup(collector, time) };
 }

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { UnreadableEntry, wasDeleted, type OpenedBackup } from '../archive/opened-backup.ts';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
 import { UnknownLayout, WrongKey } from './failures.ts';
-import { readBackup, type BackupInput } from './read-backup.ts';
+import { readBackup, type SnapshotToRead } from './read-backup.ts';
 import { readPair } from './read-pair.ts';
 import { Namespace } from './testing/namespace.ts';
 import { RandomCluster } from './testing/random-cluster.ts';
@@ -17,7 +17,7 @@ const [plain, versioned] = [root.kv1('plain/'), root.kv2('secret/')];
 plain.put('same', { a: 'b' });
 versioned.put('same', [{ data: { a: 'b' } }]);
 
-async function pathsIn(one: BackupInput, other: BackupInput): Promise<string[][]> {
+async function pathsIn(one: SnapshotToRead, other: SnapshotToRead): Promise<string[][]> {
   const pair = await readPair(one, other);
   return Promise.all(pair.map(async ({ backup }) => (await secretsIn(backup)).map(pathOf).sort()));
 }
@@ -152,7 +152,10 @@ test(
   async () => {
     await forAll(60, async (random) => {
       const cluster = new RandomCluster(random);
-      const inputNow = ({ storage: now }: RandomCluster, more: Partial<BackupInput> = {}): BackupInput =>
+      const inputNow = (
+        { storage: now }: RandomCluster,
+        more: Partial<SnapshotToRead> = {},
+      ): SnapshotToRead =>
         inputOf(now, {
           chunks: lent(random.chunks(now.snapshot(now.state(), random.pick([0, 0, 1])))),
           ...more,

@@ -2,12 +2,12 @@
 import { withKey } from '../archive/backup-names.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import { Collector, type Engine } from './collector.ts';
-import { EntryMerge, type Side } from './entry-merge.ts';
+import { EntryMerge, type MergeSide } from './entry-merge.ts';
 import { EntryStream, type StreamEnd } from './entry-stream.ts';
 import { UnknownLayout, WrongKey } from './failures.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
 import { OtherEngine } from './other-engine.ts';
-import { resultOf, type BackupInput, type ReadBackup } from './read-backup.ts';
+import { resultOf, type SnapshotToRead, type ReadBackup } from './read-backup.ts';
 
 type Pair<T> = readonly [T, T];
 
@@ -16,7 +16,10 @@ type Pair<T> = readonly [T, T];
  * results lack the others, so memory grows only with the difference.
  * @throws {Failure} as `readBackup`. Damage names the key of its snapshot.
  */
-export async function readPair(one: BackupInput, other: BackupInput): Promise<[ReadBackup, ReadBackup]> {
+export async function readPair(
+  one: SnapshotToRead,
+  other: SnapshotToRead,
+): Promise<[ReadBackup, ReadBackup]> {
   const { pair, unfinished } = await readPairOnce(one, other);
   // The key of a version does not show its secret, and by then the unchanged secrets have passed.
   return unfinished.size === 0 ? pair : new PairReading([one, other], unfinished).run();
@@ -27,8 +30,8 @@ export async function readPair(one: BackupInput, other: BackupInput): Promise<[R
  * @returns also the UUIDs of the engines that would need the second pass: a secret that is left out there may be unreadable on one side
  */
 export async function readPairOnce(
-  one: BackupInput,
-  other: BackupInput,
+  one: SnapshotToRead,
+  other: SnapshotToRead,
 ): Promise<{ readonly pair: [ReadBackup, ReadBackup]; readonly unfinished: ReadonlySet<string> }> {
   const reading = new PairReading([one, other], new Set());
   return { pair: await reading.run(), unfinished: reading.withStrays };
@@ -37,14 +40,14 @@ export async function readPairOnce(
 class PairReading {
   /** The UUIDs of the engines in which a version has changed although its metadata has not, as after a deletion that was cut short. */
   readonly withStrays = new Set<string>();
-  readonly #inputs: Pair<BackupInput>;
+  readonly #inputs: Pair<SnapshotToRead>;
   readonly #times: Pair<Date>;
   readonly #collectors: Pair<Collector>;
   readonly #keptWhole: ReadonlySet<string>;
 
   /** @param keptWhole the engines of which no secret is left out, by their UUIDs */
-  constructor(inputs: Pair<BackupInput>, keptWhole: ReadonlySet<string>) {
-    const collectorOf = ({ keys }: BackupInput): Collector => new Collector({ kind: 'latest' }, keys);
+  constructor(inputs: Pair<SnapshotToRead>, keptWhole: ReadonlySet<string>) {
+    const collectorOf = ({ keys }: SnapshotToRead): Collector => new Collector({ kind: 'latest' }, keys);
     this.#inputs = inputs;
     this.#times = [inputs[0].time, inputs[1].time];
     this.#collectors = [collectorOf(inputs[0]), collectorOf(inputs[1])];
@@ -56,7 +59,7 @@ class PairReading {
       shared: (key, value) => this.#addShared(key, value),
       own: (side, key, value) => this.#addOwn(side, key, value),
     });
-    const open = async (side: Side): Promise<EntryStream> =>
+    const open = async (side: MergeSide): Promise<EntryStream> =>
       new EntryStream(await this.#inputs[side].chunks(), (key, value) => merge.add(side, key, value));
     await using first = await open(0);
     await using second = await open(1);
@@ -69,7 +72,7 @@ class PairReading {
   }
 
   /** An unknown layout waits for the end of the other snapshot, which may be damaged. */
-  async #advance(stream: EntryStream, side: Side): Promise<StreamEnd | UnknownLayout | undefined> {
+  async #advance(stream: EntryStream, side: MergeSide): Promise<StreamEnd | UnknownLayout | undefined> {
     try {
       return await stream.advance();
     } catch (error) {
@@ -78,7 +81,7 @@ class PairReading {
     }
   }
 
-  #result(side: Side, end: StreamEnd | UnknownLayout | undefined): ReadBackup {
+  #result(side: MergeSide, end: StreamEnd | UnknownLayout | undefined): ReadBackup {
     if (end === undefined) throw new Failure('internal', 'a snapshot has not ended');
     if (end instanceof UnknownLayout) throw end;
     try {
@@ -88,7 +91,7 @@ class PairReading {
     }
   }
 
-  #named(side: Side, error: unknown): Failure {
+  #named(side: MergeSide, error: unknown): Failure {
     const failure = asFailure(error);
     const isKnownByClass = failure instanceof UnknownLayout || failure instanceof WrongKey;
     return isKnownByClass || failure.code === 'interrupted'
@@ -113,7 +116,7 @@ class PairReading {
     return this.#collectors[0].guarded(one, () => one.isSameAt(key, value, this.#times)) === true;
   }
 
-  #addOwn(side: Side, key: string, value: Buffer): void {
+  #addOwn(side: MergeSide, key: string, value: Buffer): void {
     const collector = this.#collectors[side];
     const engine = collector.engineAt(key);
     if (engine instanceof VersionedEngine && engine.isStrayVersion(key))

@@ -73,10 +73,10 @@ export const tableEntrySchema = z.union([
 ]);
 
 /** An audit device, as `sys/audit` has it. */
-export type AuditDevice = Pick<StoredMount, 'path' | 'type' | 'description' | 'options' | 'local'>;
+export type StoredAuditDevice = Pick<StoredMount, 'path' | 'type' | 'description' | 'options' | 'local'>;
 
 /** An entry of the table `audit`, as the API shows it. */
-export function asAuditDevice({ path, type, description, options, local }: StoredMount): AuditDevice {
+export function asAuditDevice({ path, type, description, options, local }: StoredMount): StoredAuditDevice {
   return { path, type, description, options, local };
 }
 

@@ -1,5 +1,5 @@
 /** The result of `browse`, for programs and for people. */
-import type { Entry, EntryState, NameList, Names, TreeEntry } from '../api/names.ts';
+import type { NameEntry, EntryState, NameList, Names, TreeEntry } from '../api/names.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import { Failure, type FailureCode } from '../base/failure.ts';
 import { trimSlashes } from '../base/paths.ts';
@@ -17,7 +17,7 @@ export interface BrowsedPlace {
 /** The JSON output of `browse`. All its paths are relative to `namespace`, as `recover` takes them. */
 export interface Browsed extends BrowsedPlace, Pick<Names, 'backup' | 'made' | 'note'> {
   /** Each is followed by those below it. */
-  readonly entries: readonly Entry[];
+  readonly entries: readonly NameEntry[];
   /** Whether names were left out that the user's token may not list. */
   readonly hidden: boolean;
 }
@@ -60,7 +60,7 @@ export function browsedOf(
     const { code, message, hint } = failure;
     throw new Failure(code as FailureCode, `${message} (${nameOf(backup)}, made ${made})`, { hint });
   }
-  const entries: Entry[] = [];
+  const entries: NameEntry[] = [];
   let hidden = false;
   const add = (some: readonly NameList[]): void => {
     for (const each of some.flatMap((list) => list.entries)) {
@@ -89,7 +89,7 @@ export function describeBrowsed(browsed: Browsed): string {
   return [heading, lines.join('\n'), remarksOn(browsed).join('\n')].filter(Boolean).join('\n\n');
 }
 
-function describeEntry({ kind, type, engine, state }: Entry): string {
+function describeEntry({ kind, type, engine, state }: NameEntry): string {
   const ofType = type === undefined ? '' : ` (${type}${engine === undefined ? '' : ` version ${engine}`})`;
   return `${kind}${ofType}${state === undefined ? '' : `, ${STATES[state] ?? state}`}`;
 }

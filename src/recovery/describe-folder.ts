@@ -7,7 +7,7 @@ import {
   OVERWRITTEN,
   type FolderPlan,
   type FolderSession,
-  type Gaps,
+  type UnrecoverableSecrets,
   type PlannedSecret,
   type SecretState,
 } from './live/folder-plan.ts';
@@ -26,7 +26,7 @@ export function countOf(count: number): string {
 }
 
 /** The first names that may be shown, after a colon; empty if there is none. */
-export function listNames(names: readonly string[], maySee: MaySee): string {
+export function leadingNames(names: readonly string[], maySee: MaySee): string {
   const shown = names.filter(maySee).toSorted().slice(0, SHOWN_NAMES);
   if (shown.length === 0) return '';
   const more = names.length > shown.length ? ` and ${names.length - shown.length} more` : '';
@@ -34,7 +34,7 @@ export function listNames(names: readonly string[], maySee: MaySee): string {
 }
 
 function row(label: string, names: readonly string[], maySee: MaySee): string[] {
-  return names.length === 0 ? [] : [`  ${names.length} ${label}${listNames(names, maySee)}`];
+  return names.length === 0 ? [] : [`  ${names.length} ${label}${leadingNames(names, maySee)}`];
 }
 
 /** What a backup has in a folder, without values. */
@@ -96,7 +96,7 @@ const UNRELATED_STATES: typeof STATES = {
 };
 
 /** The lines of a plan: what the live server has, and what would be written. */
-export function describePlan(
+export function describeFolderPlan(
   { folder, destination, access: { maySee } }: FolderSession,
   plan: FolderPlan,
 ): string[] {
@@ -190,7 +190,7 @@ export function folderWarnings(
     RecoveredFolder,
     'damaged' | 'moved' | 'rolledBackTo' | 'passedOver' | 'replaced' | 'unchecked'
   >,
-  { older, olderDeleted, recreated = [] }: Gaps,
+  { older, olderDeleted, recreated = [] }: UnrecoverableSecrets,
   maySee: MaySee,
 ): string[] {
   const [unchecked] = folder.unchecked;
@@ -198,18 +198,18 @@ export function folderWarnings(
     ...warningsAboutBackup(folder),
     ...older.map(
       (each) =>
-        `the ${each.rolledBackTo === undefined ? 'older' : 'discarded'} backup of ${each.made} has ${countOf(each.names.length)} more${listNames(each.names, maySee)}. ` +
+        `the ${each.rolledBackTo === undefined ? 'older' : 'discarded'} backup of ${each.made} has ${countOf(each.names.length)} more${leadingNames(each.names, maySee)}. ` +
         `If you need them, run the command again, without --overwrite, with ${backupFlags([each])}`,
     ),
     ...recreated.map(
       (each) =>
-        `${countOf(each.names.length)} created again, and the older backup of ${each.made} has the earlier values${listNames(each.names, maySee)}. ` +
+        `${countOf(each.names.length)} created again, and the older backup of ${each.made} has the earlier values${leadingNames(each.names, maySee)}. ` +
         `If you need those, recover each without --recursive, or the whole folder as it was then with --overwrite, with --backup=${shellWord(each.backup)}`,
     ),
     ...(olderDeleted.length === 0
       ? []
       : [
-          `older backups have ${countOf(olderDeleted.length)} more, but only as deleted${listNames(olderDeleted, maySee)}. If you need them, recover each without --recursive`,
+          `older backups have ${countOf(olderDeleted.length)} more, but only as deleted${leadingNames(olderDeleted, maySee)}. If you need them, recover each without --recursive`,
         ]),
     ...(folder.replaced === undefined
       ? []

@@ -4,12 +4,12 @@ import type { RecoveredItems } from '../api/recovered-items.ts';
 import type { Origin, RecoveredSecret } from '../api/recovered.ts';
 import { Failure } from '../base/failure.ts';
 import { shellWord } from '../base/shell.ts';
-import { countOf, listNames, type MaySee } from './describe-folder.ts';
+import { countOf, leadingNames, type MaySee } from './describe-folder.ts';
 import { apiPath, folderPath } from './kv-path.ts';
 import { lostLatest } from './versions.ts';
 
 /** A way to run the command that leaves no doubt. */
-export interface Choice {
+export interface CommandChoice {
   readonly backup: string;
   readonly version?: number | undefined;
   /** From the root namespace; the default is the path that was given. */
@@ -17,7 +17,7 @@ export interface Choice {
 }
 
 /** The user's command with a choice. */
-export type CommandFor = (choice: Choice) => string;
+export type CommandFor = (choice: CommandChoice) => string;
 
 /** What the user has named, as the flags have it. */
 export interface Named {
@@ -28,7 +28,7 @@ export interface Named {
 interface Doubt {
   readonly reason: string;
   /** What else could be meant, and how to get it. */
-  readonly other?: readonly [about: string, how: Choice | string] | undefined;
+  readonly other?: readonly [about: string, how: CommandChoice | string] | undefined;
 }
 
 /** For a caller that does not know the user's command. */
@@ -66,7 +66,7 @@ export function doubtAboutFolder(
   commandFor: CommandFor,
 ): Failure | undefined {
   const wanted = new Set(names);
-  const some = (found: readonly string[]): string => `${countOf(found.length)}${listNames(found, maySee)}`;
+  const some = (found: readonly string[]): string => `${countOf(found.length)}${leadingNames(found, maySee)}`;
   const discarded = (folder.discarded ?? []).filter((name) => wanted.has(name));
   const outdated = (folder.outdated ?? []).filter(({ name }) => wanted.has(name));
   const doubts = [

@@ -5,11 +5,11 @@ import {
   backupFlags,
   countOf,
   folderWarnings,
-  listNames,
+  leadingNames,
   unreadableByReason,
   type MaySee,
 } from './describe-folder.ts';
-import type { Gaps } from './live/folder-plan.ts';
+import type { UnrecoverableSecrets } from './live/folder-plan.ts';
 import { whyUnaddressable } from './odd-secrets.ts';
 import type { ReplacedSecrets } from './replaced.ts';
 
@@ -18,13 +18,13 @@ const AGAIN = 'run the command again, without --overwrite, with';
 /** Fails if the chosen backup or a newer one has values only as deleted. */
 export function notBackFailure(
   { path }: Pick<RecoveredFolder, 'path'>,
-  onlyDeleted: Gaps['onlyDeleted'],
+  onlyDeleted: UnrecoverableSecrets['onlyDeleted'],
   maySee: MaySee,
 ): Failure | undefined {
   if (onlyDeleted.length === 0) return undefined;
   return new Failure(
     'object-missing',
-    `${path}: not all is back: the backups have ${countOf(onlyDeleted.length)} only as deleted${listNames(onlyDeleted, maySee)}`,
+    `${path}: not all is back: the backups have ${countOf(onlyDeleted.length)} only as deleted${leadingNames(onlyDeleted, maySee)}`,
     {
       hint: 'Try bao kv undelete. Otherwise recover each of them without --recursive. If they were deleted on purpose, nothing is left to do.',
     },
@@ -43,7 +43,7 @@ export function unreadableFailure(
   const groups = unreadableByReason(folder).filter(({ isInFile }) => !(isFile && isInFile));
   if (groups.length === 0) return undefined;
   const reasons = groups.map(
-    ({ reason, names }) => `${countOf(names.length)}${listNames(names, maySee)} (${reason})`,
+    ({ reason, names }) => `${countOf(names.length)}${leadingNames(names, maySee)} (${reason})`,
   );
   const hints = groups.map(({ isInFile, names }) => {
     if (isInFile) return 'To get their values, add --file.';
@@ -80,7 +80,7 @@ export function discardedNotice(
   }
   return new Notice(
     'object-missing',
-    `${path}: ${countOf(back.length)} may have values that a restore had discarded${listNames(back, maySee)}`,
+    `${path}: ${countOf(back.length)} may have values that a restore had discarded${leadingNames(back, maySee)}`,
     {
       hint: `If you want these values, nothing is left to do. Otherwise recover each of them without --recursive, with ${flag}`,
     },
@@ -93,7 +93,7 @@ export function discardedNotice(
  */
 export function elsewhereNotice(
   { path, unchecked, replaced }: Pick<RecoveredFolder, 'path' | 'unchecked' | 'replaced'>,
-  { older, olderDeleted, recreated = [] }: Pick<Gaps, 'older' | 'olderDeleted' | 'recreated'>,
+  { older, olderDeleted, recreated = [] }: Pick<UnrecoverableSecrets, 'older' | 'olderDeleted' | 'recreated'>,
   inReplaced: ReplacedSecrets,
 ): Notice | undefined {
   const notice = (message: string, how: string): Notice =>
@@ -140,7 +140,7 @@ function among({ outdated = [] }: Outdated, names: readonly string[]): NonNullab
 /** Names the backups that have later, deleted versions of these secrets. */
 function outdatedWarnings(folder: Outdated, names: readonly string[], maySee: MaySee): string[] {
   return [...Map.groupBy(among(folder, names), ({ backup }) => backup)].map(([backup, group]) => {
-    const shown = listNames(
+    const shown = leadingNames(
       group.map(({ name }) => name),
       maySee,
     );
@@ -151,7 +151,7 @@ function outdatedWarnings(folder: Outdated, names: readonly string[], maySee: Ma
 /** Why other backups may have more, or later values of `names` and of the secrets in older backups. */
 export function allWarnings(
   folder: RecoveredFolder,
-  gaps: Gaps,
+  gaps: UnrecoverableSecrets,
   names: readonly string[],
   maySee: MaySee,
 ): string[] {

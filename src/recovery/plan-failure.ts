@@ -1,10 +1,16 @@
 import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure } from '../base/failure.ts';
-import { countOf, listNames, type MaySee } from './describe-folder.ts';
+import { countOf, leadingNames, type MaySee } from './describe-folder.ts';
 import type { Destination } from './destination.ts';
 import { undeleteCommand } from './kv-commands.ts';
 import { inFolder } from './kv-path.ts';
-import { leftAs, namesFromBackup, namesOf, type FolderPlan, type FolderSession } from './live/folder-plan.ts';
+import {
+  leftAs,
+  namesFromBackup,
+  secretNames,
+  type FolderPlan,
+  type FolderSession,
+} from './live/folder-plan.ts';
 import { discardedNotice, notBackFailure, outdatedFailure, unreadableFailure } from './not-back.ts';
 
 /** Why secrets may be missing or wrong although all that was planned is written. */
@@ -38,7 +44,7 @@ export function forbiddenFailure({ path }: RecoveredFolder, count: number): Fail
 function stillDamaged({ path }: Destination, plan: FolderPlan, maySee: MaySee): Failure | undefined {
   const left = leftAs(plan, 'damaged');
   if (left.length === 0) return undefined;
-  const names = listNames(namesOf(left), maySee);
+  const names = leadingNames(secretNames(left), maySee);
   return new Failure(
     'server-failed',
     `${path}: not all is back: the running OpenBao fails to read ${countOf(left.length)}${names}`,
@@ -52,7 +58,7 @@ function stillDamaged({ path }: Destination, plan: FolderPlan, maySee: MaySee): 
 function stillDeleted(folder: Destination, plan: FolderPlan, maySee: MaySee): Failure | undefined {
   const left = leftAs(plan, 'changedThenDeleted');
   if (left.length === 0) return undefined;
-  const names = listNames(namesOf(left), maySee);
+  const names = leadingNames(secretNames(left), maySee);
   if (folder.isUnrelated) {
     return new Failure(
       'object-missing',

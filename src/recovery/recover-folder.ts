@@ -9,8 +9,8 @@ import {
   describeEnd,
   describeFolder,
   describeLostMetadata,
-  describePlan,
-  listNames,
+  describeFolderPlan,
+  leadingNames,
   type MaySee,
 } from './describe-folder.ts';
 import { reportedTo, requireValidTo, type Destination } from './destination.ts';
@@ -21,7 +21,7 @@ import {
   gapsOf,
   leftAs,
   namesFromBackup,
-  namesOf,
+  secretNames,
   OVERWRITTEN,
   planFolder,
   type FolderPlan,
@@ -139,8 +139,8 @@ export async function recoverFolder(
   if (flags.file !== undefined) return saveFolder(folder, flags.file, { ...access, commandFor }, log);
   const plan = await planFolder(session, flags.overwrite === true);
   const server = await identifyServer(live, folder.clusterId);
-  log(['', describeServer(server, destination), ...describePlan(session, plan)].join('\n'));
-  const toWrite = namesOf(plan.secrets.filter(({ willWrite }) => willWrite));
+  log(['', describeServer(server, destination), ...describeFolderPlan(session, plan)].join('\n'));
+  const toWrite = secretNames(plan.secrets.filter(({ willWrite }) => willWrite));
   const wanted = toWrite.length;
   const report = { ...reportOf(folder, plan.older), ...reportedTo(destination), ...planReport(plan, maySee) };
   const doubt = doubtAboutFolder(folder, toWrite, maySee, commandFor);
@@ -258,15 +258,15 @@ function leftovers(
 ): string[] {
   const written = new Set(writes.written);
   const line = (names: readonly string[], what: string, fix: string): string[] =>
-    names.length === 0 ? [] : [`${countOf(names.length)} ${what}${listNames(names, maySee)}. ${fix}`];
+    names.length === 0 ? [] : [`${countOf(names.length)} ${what}${leadingNames(names, maySee)}. ${fix}`];
   return [
     ...line(
-      namesOf(leftAs({ secrets }, 'changed')),
+      secretNames(leftAs({ secrets }, 'changed')),
       `${destination.isUnrelated ? 'with other values there' : 'changed since the backup'}, and not overwritten`,
       'For the values of the backup, add --overwrite',
     ),
     ...line(
-      namesOf(secrets.filter(({ losesMetadata }) => losesMetadata)).filter(
+      secretNames(secrets.filter(({ losesMetadata }) => losesMetadata)).filter(
         (name) => destination.engine === 1 && written.has(name),
       ),
       `written ${describeLostMetadata(destination, secrets)}`,
@@ -278,12 +278,12 @@ function leftovers(
       'OpenBao has other metadata, or your token lacks read and create on metadata/. A second run with such a token adds it',
     ),
     ...line(
-      namesOf(secrets.filter(({ gap, willWrite }) => gap !== undefined && !willWrite)),
+      secretNames(secrets.filter(({ gap, willWrite }) => gap !== undefined && !willWrite)),
       'left without the metadata of the backup',
       'That needs update on metadata/, and --overwrite to replace other metadata',
     ),
     ...line(
-      namesOf(secrets.filter(({ secret, willWrite }) => willWrite && !written.has(secret.name))),
+      secretNames(secrets.filter(({ secret, willWrite }) => willWrite && !written.has(secret.name))),
       'left to write',
       'Run the same command again',
     ),

@@ -44,7 +44,7 @@ export function describeSecret(secret: RecoveredSecret): string {
   return [
     `${path} in ${backup}, made ${made}`,
     ...rows,
-    ...warningsAbout(secret).map((warning) => `  ${warning}`),
+    ...warningsAboutVersions(secret).map((warning) => `  ${warning}`),
   ].join('\n');
 }
 
@@ -61,7 +61,7 @@ export function lostLatest({
 }
 
 /** What to know about the versions that were found, and about the backup that has them. */
-export function warningsAbout(secret: RecoveredSecret): string[] {
+export function warningsAboutVersions(secret: RecoveredSecret): string[] {
   const { lostIn, backup, versions, unreadableVersions = [] } = secret;
   const lost = lostLatest(secret);
   const isFromOlder = lost === undefined && lostIn !== undefined && lostIn !== backup;

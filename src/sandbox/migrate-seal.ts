@@ -5,7 +5,7 @@ import { SERVER_ENV } from '../api/sandbox.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import { KEY_ENTRIES, readCoreEntries } from './core-entries.ts';
 import { makeRootToken } from '../openbao/root-token.ts';
-import { initializeWithSeal, sendSnapshot, takeSnapshot } from './requests.ts';
+import { initializeWithSeal, sendSnapshot, takeSandboxSnapshot } from './requests.ts';
 import { snapshotOf } from './rewrite-backup.ts';
 import { sealStanzas, type Seal } from './seal-configuration.ts';
 import {
@@ -102,5 +102,5 @@ async function migrate(server: Server, key: string, signal: AbortSignal): Promis
   await server.node.request('PUT', 'sys/unseal', { body: { key, migrate: true }, signal });
   await waitUntilActive(server, undefined, signal);
   const token = await makeRootToken(server.node, [key], signal);
-  return await readCoreEntries(await takeSnapshot(server.node, token, signal), SEAL_ENTRIES);
+  return await readCoreEntries(await takeSandboxSnapshot(server.node, token, signal), SEAL_ENTRIES);
 }

@@ -40,7 +40,7 @@ const PROCESSOR = 4;
 const argument = (index: number): number => 16 + 8 * index;
 
 /** A BPF instruction. `yes` and `no` are the labels that a comparison jumps to; the default is the next instruction. */
-interface Step {
+interface Instruction {
   readonly label?: string;
   readonly code: number;
   readonly value: number;
@@ -53,7 +53,7 @@ interface Step {
  */
 export function networkFilter(processor: keyof typeof PROCESSORS): Buffer {
   const calls = PROCESSORS[processor];
-  const steps: Step[] = [
+  const steps: Instruction[] = [
     { code: LOAD, value: PROCESSOR },
     { code: IF_EQUAL, value: calls.arch, no: 'refuse' },
     { code: LOAD, value: NUMBER },
@@ -83,7 +83,7 @@ export function networkFilter(processor: keyof typeof PROCESSORS): Buffer {
   return Buffer.concat(steps.map((step, index) => encode(step, index, steps)));
 }
 
-function encode({ code, value, yes, no }: Step, index: number, steps: readonly Step[]): Buffer {
+function encode({ code, value, yes, no }: Instruction, index: number, steps: readonly Instruction[]): Buffer {
   const skip = (label?: string): number =>
     label === undefined ? 0 : steps.findIndex((step) => step.label === label) - index - 1;
   const bytes = Buffer.alloc(8);

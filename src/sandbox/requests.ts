@@ -54,7 +54,10 @@ export async function initializeWithSeal(
 }> {
   const { token, key } = await initialize(server.node, 'auto', signal);
   const clusterId = await waitUntilActive(server, undefined, signal);
-  const recovery = await readCoreEntries(await takeSnapshot(server.node, token, signal), RECOVERY_ENTRIES);
+  const recovery = await readCoreEntries(
+    await takeSandboxSnapshot(server.node, token, signal),
+    RECOVERY_ENTRIES,
+  );
   return { token, key, clusterId, recovery };
 }
 
@@ -65,7 +68,7 @@ const SNAPSHOT_LIMITS = { ...DEFAULT_SNAPSHOT_LIMITS, healthSilence: 60_000, flo
 const GZIP_CHUNK_BYTES = 2 ** 18;
 
 /** A snapshot of a server in the sandbox. */
-export async function takeSnapshot(
+export async function takeSandboxSnapshot(
   node: OpenBaoNode,
   token: string,
   signal: AbortSignal,

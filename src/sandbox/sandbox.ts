@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { AuditDevice } from '../api/audit-device.ts';
 import type { UnsealKeys } from '../api/unseal-keys.ts';
 import { asFailure, Failure } from '../base/failure.ts';
-import type { Health, OpenBaoNode } from '../openbao/node.ts';
+import type { ServerHealth, OpenBaoNode } from '../openbao/node.ts';
 import type { VerifiedArchive } from '../archive/archive.ts';
 import { readAuditDevices, usedAuditTables } from './audit-devices.ts';
 import { storedRootKeyIn } from './core-entries.ts';
@@ -27,7 +27,7 @@ export interface SandboxInput {
   /** Product and version that made the backup, for error messages. */
   readonly maker?: string | undefined;
   /** Called with the state of the empty server, before it gets the backup. It throws if the two do not fit. */
-  readonly requireFit?: ((server: Health) => void) | undefined;
+  readonly requireFit?: ((server: ServerHealth) => void) | undefined;
   /** An existing folder with room for five times the data. */
   readonly folder: string;
   /** Seal of the cluster that was backed up; undefined if it is a Shamir seal, or is not known. */

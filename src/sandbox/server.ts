@@ -8,7 +8,7 @@ import { programName } from '../api/product.ts';
 import { asFailure, Failure, messageOf } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
-import { OpenBaoNode, type Health } from '../openbao/node.ts';
+import { OpenBaoNode, type ServerHealth } from '../openbao/node.ts';
 import { ServerFailure } from '../openbao/refusal.ts';
 import { NOT_EXECUTED, type Confine } from './launchers.ts';
 import { killGroup, watchGroup } from './process-group.ts';
@@ -51,11 +51,11 @@ export interface Server extends AsyncDisposable {
 
 const POLL_INTERVAL = 20;
 /** Milliseconds that a server may need until it responds. */
-const START_TIMEOUT = 60_000;
+const START_TIMEOUT_MS = 60_000;
 /** Milliseconds that a request may take. The first ones of a server wait for its election. */
-const REQUEST_TIMEOUT = 60_000;
+const REQUEST_TIMEOUT_MS = 60_000;
 /** Milliseconds that OpenBao may need to open the data that it took. */
-const UNSEAL_TIMEOUT = 5 * 60_000;
+const UNSEAL_TIMEOUT_MS = 5 * 60_000;
 
 /** What Raft logs when a snapshot has replaced the database. */
 const RESTORED = /\[INFO\] +storage\.raft: restored user snapshot/;
@@ -66,11 +66,11 @@ export async function startServer(input: ServerInput): Promise<Server> {
   const server = await spawnServer(input);
   const path = isRecovery ? 'sys/generate-recovery-token/attempt' : 'sys/seal-status';
   const responds = () => server.node.request('GET', path, { signal }).catch(() => undefined);
-  if ((await poll(server, START_TIMEOUT, signal, responds).catch(() => undefined)) !== undefined)
+  if ((await poll(server, START_TIMEOUT_MS, signal, responds).catch(() => undefined)) !== undefined)
     return server;
   const problem = server.hasEnded()
     ? 'did not start'
-    : `did not respond within ${formatDuration(START_TIMEOUT)}`;
+    : `did not respond within ${formatDuration(START_TIMEOUT_MS)}`;
   await server[Symbol.asyncDispose]();
   signal.throwIfAborted();
   throw serverFailure(
@@ -120,7 +120,7 @@ async function spawnServer({
     if (RESTORED.test(line)) restored.resolve(undefined);
   });
   const ended = once(child, 'close').catch((error: unknown) => log.add(messageOf(error)));
-  const node = new OpenBaoNode({ timeout: REQUEST_TIMEOUT, socketPath: socket.path }, 'http://localhost');
+  const node = new OpenBaoNode({ timeout: REQUEST_TIMEOUT_MS, socketPath: socket.path }, 'http://localhost');
   const stopWatching = watchGroup(child.pid);
   resources.defer(async () => {
     node.close();
@@ -196,7 +196,7 @@ export async function waitUntilActive(
   signal: AbortSignal,
   hints: BackupHints = {},
 ): Promise<string> {
-  const id = await poll(server, UNSEAL_TIMEOUT, signal, async () => {
+  const id = await poll(server, UNSEAL_TIMEOUT_MS, signal, async () => {
     const health = await server.node.health(signal).catch(() => undefined);
     requireProgress(server, health, hints);
     if (health === undefined || health.sealed || health.standby) return undefined;
@@ -207,14 +207,14 @@ export async function waitUntilActive(
 }
 
 /** Fails early if the log shows that waiting will not help. */
-function requireProgress(server: Server, health: Health | undefined, hints: BackupHints): void {
+function requireProgress(server: Server, health: ServerHealth | undefined, hints: BackupHints): void {
   const errors = server.errors();
   if (NO_SPACE.test(errors)) throw serverFailure(server, 'cannot write', RESOURCES_HINT);
   if (WITHOUT_KEY.test(errors)) throw stayedSealed(server, hints);
   if (health !== undefined && server.failedSetups() >= SETUP_TRIES) throw unloadable(server, health, hints);
 }
 
-function unloadable(server: Server, { product, version }: Health, { maker }: BackupHints): Failure {
+function unloadable(server: Server, { product, version }: ServerHealth, { maker }: BackupHints): Failure {
   const program = programName(product, version);
   const hint =
     program === maker
@@ -239,7 +239,7 @@ function stayedSealed(server: Server, { keyHint, rootKeyId }: BackupHints): Fail
 export async function waitUntilStored(server: Server, before: string, signal: AbortSignal): Promise<void> {
   const done = new AbortController();
   const stop = AbortSignal.any([signal, done.signal]);
-  const replaced = poll(server, UNSEAL_TIMEOUT, stop, async () => {
+  const replaced = poll(server, UNSEAL_TIMEOUT_MS, stop, async () => {
     const health = await server.node.health(stop).catch(() => undefined);
     return health?.sealed === true || (health?.clusterId ?? before) !== before || undefined;
   });
@@ -259,7 +259,7 @@ const RESOURCES_HINT =
 const HAS_ENDED = 'has ended';
 
 /** Milliseconds after a broken connection in which the end of its server is noticed. */
-const END_DELAY = 200;
+const END_DELAY_MS = 200;
 
 /** For `catch`: adds the log of a server to the error of a request to it, which says little more than "internal error". */
 export function quoteLogOf(server: Server): (error: unknown) => Promise<never> {
@@ -268,7 +268,7 @@ export function quoteLogOf(server: Server): (error: unknown) => Promise<never> {
     const isOwn = error instanceof ServerFailure && error.server === server.node.address;
     const isBroken = isOwn ? failure.code === 'server-unreachable' : isReset(error);
     if (isBroken) {
-      await sleep(END_DELAY);
+      await sleep(END_DELAY_MS);
       if (server.hasEnded()) throw serverFailure(server, HAS_ENDED, RESOURCES_HINT).with({ cause: error });
     }
     if (!(isOwn || isBroken || failure.code === 'restore-refused') || server.errors() === '') throw error;

@@ -1,7 +1,7 @@
 import { fittingKeys, keysDoNotOpen, type UnsealKeys } from '../api/unseal-keys.ts';
 import { describeMisfit } from '../archive/describe-fit.ts';
 import { asFailure, Failure } from '../base/failure.ts';
-import type { Health, OpenBaoNode } from '../openbao/node.ts';
+import type { ServerHealth, OpenBaoNode } from '../openbao/node.ts';
 import { combineShares, keySets } from '../reader/shamir.ts';
 
 /** Sets of keys that are tried on a server at most. This covers 4 of 17 keys, or 5 of 15. */
@@ -36,7 +36,10 @@ export async function unsealWith(
  * @param stored as for {@link unsealWith}
  * @throws {Failure} `rehearsal-failed`
  */
-export function requireKnownSeal({ product }: Pick<Health, 'product'>, stored: Buffer | undefined): void {
+export function requireKnownSeal(
+  { product }: Pick<ServerHealth, 'product'>,
+  stored: Buffer | undefined,
+): void {
   if (stored !== undefined || product === 'vault') return;
   const { message, hint } = describeMisfit('LegacySeal', { backup: {}, servers: {}, force: '' });
   throw new Failure('rehearsal-failed', message, { hint: `A sandbox of Vault opens it. ${hint}` });

@@ -15,7 +15,7 @@ const OWNER_SOCKET = 'owner.sock';
 /** File with the host name of that run. A socket cannot be probed from another host on a shared volume. */
 const HOST_FILE = 'owner.host';
 /** Milliseconds after which a folder of an earlier release, which has no such socket, counts as abandoned. */
-const ABANDONED_AFTER = 7 * 86_400_000;
+const ABANDONED_AFTER_MS = 7 * 86_400_000;
 /** Bytes that Linux allows for the path of a Unix socket. */
 const MAX_SOCKET_PATH = 107;
 
@@ -78,7 +78,7 @@ async function isAbandoned(folder: string, now: Date): Promise<boolean> {
   if (!stats.isDirectory() || stats.uid !== process.getuid?.()) return false;
   const files = await readdir(folder);
   if (!files.includes(HOST_FILE))
-    return files.includes(FILTER_FILE) && now.getTime() - stats.mtimeMs > ABANDONED_AFTER;
+    return files.includes(FILTER_FILE) && now.getTime() - stats.mtimeMs > ABANDONED_AFTER_MS;
   if ((await readFile(join(folder, HOST_FILE), 'utf8')) !== hostname()) return false;
   await using socket = await socketIn(folder, OWNER_SOCKET);
   const client = connect(socket.path);

@@ -10,7 +10,7 @@ import { PATHS, UNSEAL_KEY_FILE } from '../model/server-pod.ts';
 export { digestOf, LOADED, RETIRED_PREFIX };
 
 /** The static seal key in its Secret; undefined if it is missing or empty. */
-export function keyIn(secret: Stored<Secret>): Buffer | undefined {
+export function sealKeyIn(secret: Stored<Secret>): Buffer | undefined {
   if (textIn(secret, UNSEAL_KEY_FILE) === undefined) return undefined;
   return Buffer.from(secret.data?.[UNSEAL_KEY_FILE] ?? '', 'base64');
 }
@@ -27,7 +27,7 @@ export function retiredKeysIn({ data = {} }: Pick<Secret, 'data'>): Map<string, 
 
 /** ID of the current key in a Secret. */
 export function keyIdIn(secret: Stored<Secret>): string | undefined {
-  const key = keyIn(secret);
+  const key = sealKeyIn(secret);
   return key && digestOf(key);
 }
 
@@ -121,7 +121,7 @@ export type SealKeys =
  */
 export function sealKeysOf(spec: ClusterSpec, secret: Stored<Secret> | undefined): SealKeys {
   if (spec.external !== undefined || spec.unseal.type !== 'static') return { state: 'elsewhere' };
-  const key = secret && keyIn(secret);
+  const key = secret && sealKeyIn(secret);
   if (secret === undefined || key === undefined) return { state: 'missing' };
   const ids = [...availableKeys(spec, secret, digestOf(key)), ...usableRetiredKeys(spec, secret)];
   return { state: 'present', ids: [...new Set(ids)] };

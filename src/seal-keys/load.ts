@@ -13,7 +13,7 @@ import {
   type KeyEntries,
 } from './key-file.ts';
 import { manualKeyField } from './rotation.ts';
-import { keysOfBackups, managerOf, type FoundKeys, type SealKeyState } from './state.ts';
+import { keysOfBackups, managerOf, type FoundSealKeys, type SealKeyState } from './state.ts';
 
 /** Why keys are not loaded. The fields are key IDs. */
 export type LoadRefusal =
@@ -144,7 +144,7 @@ function retireNeededKeys(state: SealKeyState, keys: KeyEntries): KeyEntries {
 }
 
 /** A single key in the encoding that the cluster knows. An ID is the digest of an entry, so it differs for raw bytes, hex and base64. */
-export function inKnownEncoding(state: SealKeyState, found: FoundKeys): FoundKeys {
+export function inKnownEncoding(state: SealKeyState, found: FoundSealKeys): FoundSealKeys {
   const { key, ...others } = found.keys;
   if (Object.keys(others).length > 0) return found;
   const text = key.toString().trim();

@@ -24,7 +24,7 @@ export type Rotation = z.output<typeof rotationSchema>;
 type Phase = Rotation['phase'];
 
 /** Milliseconds for which a rotation delays upgrades and restores. One that is stuck may need them. */
-const PRIORITY_TIMEOUT = 15 * 60_000;
+const PRIORITY_TIMEOUT_MS = 15 * 60_000;
 
 /** The Secret that requests a rotation. It has the new key and all earlier ones. */
 export function nextKeyName({ unsealKey }: Pick<ClusterNames, 'unsealKey'>): string {
@@ -66,7 +66,7 @@ export function isFinal(phase: Phase): boolean {
 
 /** Whether upgrades wait for a rotation. */
 export function delaysUpgrades({ phase, started }: RotationStatus, now: Date): boolean {
-  return phase !== 'Pending' && !isFinal(phase) && now.getTime() - Date.parse(started) < PRIORITY_TIMEOUT;
+  return phase !== 'Pending' && !isFinal(phase) && now.getTime() - Date.parse(started) < PRIORITY_TIMEOUT_MS;
 }
 
 /** Whether restores wait for a rotation. They do not wait for its backup, which a pending restore suspends. */

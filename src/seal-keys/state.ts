@@ -33,14 +33,14 @@ export interface SealKeyState {
 }
 
 /** Keys, and where they are from. */
-export interface FoundKeys {
+export interface FoundSealKeys {
   readonly keys: KeyEntries;
   /** A path, `Secret NAME` or `member POD`. */
   readonly source: string;
 }
 
 /** The keys of the Secret, if it has all that the data needs. */
-export function keysOfSecret({ secret, needed, names }: SealKeyState): FoundKeys | undefined {
+export function keysOfSecret({ secret, needed, names }: SealKeyState): FoundSealKeys | undefined {
   const { key, ...others } = keysInData(secret?.data);
   if (key === undefined || lacking(needed, { key, ...others }).length > 0) return undefined;
   return { keys: { key, ...others }, source: `Secret ${names.unsealKey}` };

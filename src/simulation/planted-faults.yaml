@@ -229,8 +229,8 @@
   says: The leader is probed only when something else starts a reconcile.
   plant:
     file: controller/run/leader-changes.ts
-    replace: const POLL_INTERVAL = 30_000;
-    with: const POLL_INTERVAL = 3_600_000;
+    replace: const POLL_INTERVAL_MS = 30_000;
+    with: const POLL_INTERVAL_MS = 3_600_000;
   history:
     site: kubernetes
     seed: 1

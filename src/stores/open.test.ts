@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { parseTarget } from '../api/parse-target.ts';
 import type { TargetInput } from '../api/target.ts';
-import { Transport } from './common/transport.ts';
+import { StoreTransport } from './common/transport.ts';
 import { openStore } from './open.ts';
 
 const open = (target: TargetInput, credentials = {}): Promise<unknown> =>
@@ -38,7 +38,9 @@ describe('openStore', () => {
     const target: TargetInput = { bucket: 'any', region: 'eu-west-1', proxy: 'http://proxy.test' };
     const credentials = { region: '', caCert: '', proxy: '' };
     expect(await open(target, credentials)).toMatchObject({ location: 's3://any in eu-west-1' });
-    expect(new Transport(target, { credentials, timeout: 1_000 }).proxies.https).toBe('http://proxy.test');
+    expect(new StoreTransport(target, { credentials, timeout: 1_000 }).proxies.https).toBe(
+      'http://proxy.test',
+    );
   });
 
   test('refuses credentials for a folder', async () => {

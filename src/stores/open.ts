@@ -2,7 +2,7 @@ import { unsupportedIn } from '../api/target-rules.ts';
 import type { Target } from '../api/target.ts';
 import { Failure } from '../base/failure.ts';
 import { field, words } from '../base/words.ts';
-import { Transport } from './common/transport.ts';
+import { StoreTransport } from './common/transport.ts';
 import type { ObjectStore, StoreAccess } from './store.ts';
 
 /**
@@ -24,7 +24,7 @@ async function openLive(target: Target, access: StoreAccess): Promise<ObjectStor
     throw new Failure('config', words`${field(`target.${path}`)}: ${description}`, { hint });
   }
   if (target.provider === 'file') return new (await import('./file/store.ts')).FileStore(target, access);
-  const context = { ...access, transport: new Transport(target, access) };
+  const context = { ...access, transport: new StoreTransport(target, access) };
   switch (target.provider) {
     case 's3':
       return new (await import('./s3/store.ts')).S3Store(target, context);

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { examplesFor } from '../../../scripts/docs/examples.ts';
 import { PersistentVolumeClaim, Pod } from '../../../src/kube/kinds.ts';
 import { PersistentVolume } from '../../../src/kubectl/rescue/survey.ts';
-import { isReady, serverOf } from '../../../src/model/members.ts';
+import { isReady, serverContainerStatus } from '../../../src/model/members.ts';
 import { volumeOf } from '../../../src/model/names.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
@@ -54,7 +54,12 @@ async function writeToAll(value: string): Promise<void> {
 async function corrupt(name: string): Promise<void> {
   await inPod(name, 'mv vault.db vault.db.intact; head -c 65536 /dev/urandom >vault.db; chmod 600 vault.db');
   await killProgram(await space().until(Pod, name, 'exists', () => true));
-  await space().until(Pod, name, 'crashes', (pod) => serverOf(pod)?.lastState?.terminated?.exitCode === 1);
+  await space().until(
+    Pod,
+    name,
+    'crashes',
+    (pod) => serverContainerStatus(pod)?.lastState?.terminated?.exitCode === 1,
+  );
 }
 
 /** Leaves only `bao-1` with data, and returns the operator's message about that. */
@@ -174,7 +179,7 @@ test('RESCUE-6: a member that gets its old disk back is stopped, and status prin
     Pod,
     'bao-0',
     'is stopped',
-    (pod) => serverOf(pod)?.state?.waiting?.reason === 'InvalidImageName',
+    (pod) => serverContainerStatus(pod)?.state?.waiting?.reason === 'InvalidImageName',
   );
   const { output } = await terminal().type('kubectl openbao status');
   expect(output).toMatch(/What needs attention\s+1\. +bao-0: kept stopped/);
@@ -214,7 +219,7 @@ test('RESCUE-8: if new volumes have the old data, the survivor is not split off,
   for (const member of lost) await space().until(Pod, member, 'is ready', isReady);
   await expectSecret('in the old folders');
   const after = await space().until(Pod, 'bao-1', 'exists', () => true);
-  expect(serverOf(after)?.restartCount).toBe(serverOf(survivor)?.restartCount);
+  expect(serverContainerStatus(after)?.restartCount).toBe(serverContainerStatus(survivor)?.restartCount);
   const spec = { persistentVolumeReclaimPolicy: 'Delete' };
   for (const name of replaced) await space().client.patch(PersistentVolume, { name }, { spec });
 });

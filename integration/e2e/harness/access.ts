@@ -5,8 +5,8 @@ import { run } from '../../../scripts/run.ts';
 import { sleep } from '../../../src/base/time.ts';
 import { isReady } from '../../../src/model/members.ts';
 import type { Desired } from '../../../src/kube/apply.ts';
-import { KubeClient, type Selection } from '../../../src/kube/client.ts';
-import { connect } from '../../../src/kube/connect.ts';
+import { KubeClient, type ObjectSelection } from '../../../src/kube/client.ts';
+import { connectToKubernetes } from '../../../src/kube/connect.ts';
 import { KubeFailure } from '../../../src/kube/failure.ts';
 import { Pod } from '../../../src/kube/kinds.ts';
 import type { Kind, KubeObject, Stored } from '../../../src/kube/object.ts';
@@ -131,7 +131,7 @@ export class NamespaceAccess implements AsyncDisposable {
   /** Yields each change until the watch ends or breaks. The next list catches up. */
   async *#changes<T extends KubeObject>(
     kind: Kind<T>,
-    selection: Selection & { readonly resourceVersion: string },
+    selection: ObjectSelection & { readonly resourceVersion: string },
     signal: AbortSignal,
   ): AsyncGenerator<Stored<T>, void> {
     try {
@@ -147,5 +147,5 @@ export class NamespaceAccess implements AsyncDisposable {
 
 /** A client for the cluster that KUBECONFIG names. */
 export async function newClient(): Promise<KubeClient> {
-  return new KubeClient(await connect(process.env), { agent: 'e2e' });
+  return new KubeClient(await connectToKubernetes(process.env), { agent: 'e2e' });
 }

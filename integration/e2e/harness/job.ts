@@ -3,7 +3,7 @@ import type { BackupSpec } from '../../../src/api/cluster/backup.ts';
 import type { ClusterSpec } from '../../../src/api/cluster/spec.ts';
 import { backupAccount } from '../../../src/controller/manifests/backup-cron-job.ts';
 import { executorJob } from '../../../src/controller/manifests/executor-pod.ts';
-import { outcomeOf, type Outcome } from '../../../src/health/job-outcome.ts';
+import { outcomeOf, type JobOutcome } from '../../../src/health/job-outcome.ts';
 import type { ClusterNames } from '../../../src/model/names.ts';
 import { desired, type Desired } from '../../../src/kube/apply.ts';
 import { Job, Pod, ServiceAccount } from '../../../src/kube/kinds.ts';
@@ -30,7 +30,7 @@ export function restoreJob(name: string, from: string, to: Destination, backup: 
 }
 
 /** Waits until a Job of the executor has succeeded or failed, and returns its outcome. */
-export async function endOf(space: NamespaceAccess, name: string): Promise<Outcome> {
+export async function endOf(space: NamespaceAccess, name: string): Promise<JobOutcome> {
   const job = await space.until(
     Job,
     name,

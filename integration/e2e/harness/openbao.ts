@@ -6,10 +6,10 @@ import { clientServices, internalService, memberAccount } from '../../../src/con
 import {
   CONFIGURATION_FILE,
   initializeStanza,
-  serverConfiguration,
+  memberConfiguration,
 } from '../../../src/controller/manifests/configuration.ts';
 import { statefulSet } from '../../../src/controller/manifests/stateful-set.ts';
-import { API_PORT, hostOf, memberNames, namesOf, type ClusterNames } from '../../../src/model/names.ts';
+import { API_PORT, memberHost, memberNames, namesOf, type ClusterNames } from '../../../src/model/names.ts';
 import { UNSEAL_KEY_FILE } from '../../../src/model/server-pod.ts';
 import { readTokenIssuer } from '../../../src/controller/model/token-issuer.ts';
 import { desired, type Desired } from '../../../src/kube/apply.ts';
@@ -74,7 +74,7 @@ export class OpenBaoInCluster extends ForwardedOpenBao implements AsyncDisposabl
     const spec = clusterSpecSchema.parse({ replicas: 1, image: IMAGES.openbao });
     const ca = (await authority()).pem;
     const unsealKeyId = createHash('sha256').update(sealKey).digest('hex').slice(0, 8);
-    const configuration = serverConfiguration(names, spec, {
+    const configuration = memberConfiguration(names, spec, {
       image: IMAGES.openbao,
       members: 1,
       unsealKeyId,
@@ -101,7 +101,7 @@ async function secrets(
 ): Promise<Desired[]> {
   const ca = await authority();
   const [pod = ''] = memberNames(names.cluster, 1);
-  const { cert, key } = await ca.issue(hostOf(names, pod), 'localhost', '127.0.0.1');
+  const { cert, key } = await ca.issue(memberHost(names, pod), 'localhost', '127.0.0.1');
   const issuer = await readTokenIssuer(space.client, space.name, AbortSignal.timeout(60_000));
   const backup = { namespace: names.namespace, name: names.backupAccount, audience: DEFAULT_AUDIENCE };
   const stanza = initializeStanza({ tests: selfInit({ ...issuer, backup }) });

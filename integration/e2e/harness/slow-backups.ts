@@ -3,7 +3,7 @@ import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
 import { MIN_PART_SIZE } from '../../../src/api/target.ts';
 import { hasBackup } from '../../../src/health/history.ts';
 import { terminatedOf } from '../../../src/health/job-failure.ts';
-import { outcomeOf, type Outcome } from '../../../src/health/job-outcome.ts';
+import { outcomeOf, type JobOutcome } from '../../../src/health/job-outcome.ts';
 import { selectorOf } from '../../../src/model/names.ts';
 import { Job, Pod } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
@@ -19,7 +19,7 @@ type BackupStatus = NonNullable<ClusterStatus['backup']>;
 /** Bytes of data, enough for a backup with many parts. */
 const FILLING = 64_000_000;
 /** Milliseconds from the creation of a Job until its first part is in the store. */
-const UPLOAD_TIMEOUT = 120_000;
+const UPLOAD_TIMEOUT_MS = 120_000;
 /** Backups that retention leaves. */
 const KEPT = 2;
 
@@ -69,7 +69,7 @@ export class SlowBackups implements AsyncDisposable {
 
   /** Begins a backup and resolves with its pod when a part of it is in the store, and more are to come. */
   begin(job: string): Promise<Stored<Pod>> {
-    return this.#untilUploading(job, UPLOAD_TIMEOUT, () => this.#create(job));
+    return this.#untilUploading(job, UPLOAD_TIMEOUT_MS, () => this.#create(job));
   }
 
   /** The same for a run of the schedule, which is set to the next minute of each day. */
@@ -77,7 +77,7 @@ export class SlowBackups implements AsyncDisposable {
     const minutes = Math.ceil((Date.now() + 10_000) / 60_000);
     const time = new Date(minutes * 60_000);
     const backup = { schedule: `${time.getUTCMinutes()} ${time.getUTCHours()} * * *`, timeZone: 'UTC' };
-    return this.#untilUploading(`${this.cluster.names.backup}-${minutes}`, UPLOAD_TIMEOUT + 60_000, () =>
+    return this.#untilUploading(`${this.cluster.names.backup}-${minutes}`, UPLOAD_TIMEOUT_MS + 60_000, () =>
       this.cluster.change({ backup } as SpecPatch),
     );
   }
@@ -103,7 +103,7 @@ export class SlowBackups implements AsyncDisposable {
   }
 
   /** Makes a whole backup. */
-  async make(job: string): Promise<Outcome> {
+  async make(job: string): Promise<JobOutcome> {
     await this.#create(job);
     return endOf(this.#space, job);
   }
@@ -150,7 +150,7 @@ export class SlowBackups implements AsyncDisposable {
   }
 
   /** How the Jobs have ended that are still there, in that order. */
-  async #outcomes(): Promise<Outcome[]> {
+  async #outcomes(): Promise<JobOutcome[]> {
     const labels = Object.entries(selectorOf(this.cluster.names.cluster, 'backup')).map((label) =>
       label.join('='),
     );

@@ -13,7 +13,7 @@ import { run } from '../../../scripts/run.ts';
 const IN_TERMINAL = 'import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[1:])))';
 
 /** Milliseconds after which the terminal is closed: twice the time of a rotation, the slowest command. */
-const TIMEOUT = 540_000;
+const TIMEOUT_MS = 540_000;
 
 /** How {@link Terminal.type} runs commands. */
 export interface Typing {
@@ -81,7 +81,7 @@ export class Terminal implements AsyncDisposable {
     const child = spawn('python3', ['-c', IN_TERMINAL, 'bash', '-ec', script], {
       cwd: this.folder,
       env: { ...this.#environment(), ...env },
-      timeout: TIMEOUT,
+      timeout: TIMEOUT_MS,
     });
     // The command may end before it reads its input.
     child.stdin.on('error', () => undefined);

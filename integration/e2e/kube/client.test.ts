@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { KubeClient } from '../../../src/kube/client.ts';
-import type { Connection } from '../../../src/kube/connection.ts';
+import type { KubeConnection } from '../../../src/kube/connection.ts';
 import { ConfigMap, PersistentVolumeClaim, Secret, Service } from '../../../src/kube/kinds.ts';
 import { createMetrics } from '../../../src/telemetry/metrics.ts';
 import { openKubeFixture, type KubeFixture } from './fixture.ts';
@@ -90,7 +90,7 @@ test('a list contains all pages', async () => {
 test('a token that is refused in the moment of its rotation is read once more', async () => {
   const { connection, namespace } = shop;
   let asked = 0;
-  const rotating: Connection = {
+  const rotating: KubeConnection = {
     server: connection.server,
     async credentials() {
       asked += 1;
@@ -109,7 +109,7 @@ test('a token that is refused in the moment of its rotation is read once more', 
   client.close();
 });
 
-function actingAs(connection: Connection, user: string): Connection {
+function actingAs(connection: KubeConnection, user: string): KubeConnection {
   return {
     server: connection.server,
     async credentials() {

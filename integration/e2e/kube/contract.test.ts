@@ -1,13 +1,13 @@
 import { ensureCluster } from '../../../scripts/kind.ts';
 import { sleep } from '../../../src/base/time.ts';
-import { connect } from '../../../src/kube/connect.ts';
+import { connectToKubernetes } from '../../../src/kube/connect.ts';
 import { ServiceAccount } from '../../../src/kube/kinds.ts';
 import { testKubernetesContract } from '../../../src/simulation/kubernetes/contract/contract.ts';
 import { IMAGE } from '../../../src/simulation/kubernetes/contract/workloads.ts';
 import { shared } from '../../servers/shared.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 
-const connection = await connect(process.env);
+const connection = await connectToKubernetes(process.env);
 const space = shared(async () => {
   await (await ensureCluster()).loadImage(IMAGE);
   const namespace = await TestNamespace.create('kube-contract', { restricted: false });

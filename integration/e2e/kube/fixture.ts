@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { KubeClient } from '../../../src/kube/client.ts';
-import { connect } from '../../../src/kube/connect.ts';
-import type { Connection } from '../../../src/kube/connection.ts';
+import { connectToKubernetes } from '../../../src/kube/connect.ts';
+import type { KubeConnection } from '../../../src/kube/connection.ts';
 import { type ConfigMap, Namespace } from '../../../src/kube/kinds.ts';
 import type { KubeManifest } from '../../../src/kube/object.ts';
 import { createLogger, type Logger } from '../../../src/telemetry/log.ts';
 
 /** A namespace of its own in the test cluster, and a client for it. Whatever runs there ends with it. */
 export interface KubeFixture extends AsyncDisposable {
-  readonly connection: Connection;
+  readonly connection: KubeConnection;
   readonly client: KubeClient;
   readonly namespace: string;
   /** Aborted when the fixture is disposed of, or before that by a test. */
@@ -22,7 +22,7 @@ export interface KubeFixture extends AsyncDisposable {
 
 /** Opens one in the cluster that KUBECONFIG names. */
 export async function openKubeFixture(): Promise<KubeFixture> {
-  const connection = await connect(process.env);
+  const connection = await connectToKubernetes(process.env);
   const client = new KubeClient(connection, { agent: 'workshop' });
   const namespace = `kube-${randomBytes(4).toString('hex')}`;
   await client.create(Namespace, { metadata: { name: namespace } });

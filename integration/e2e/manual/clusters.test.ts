@@ -18,7 +18,7 @@ const NODES = 'docs/run/nodes.md';
 const UPGRADES = 'docs/run/upgrades.md';
 
 /** Milliseconds for a test in which members start. */
-const TIMEOUT = 600_000;
+const TIMEOUT_MS = 600_000;
 
 const LEAVE_SHELL: Differences = { replies: [[/leave it with exit/, 'exit']] };
 const NEW_PASSWORD = 'chosen-by-the-reader';
@@ -80,7 +80,7 @@ test(
     await type(CLUSTERS, 'The audit volume');
     await type('docs/run/production.md', 'Checklist');
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -93,7 +93,7 @@ test(
     await type(CLUSTERS, 'Locked out', LEAVE_SHELL);
     await type(CLUSTERS, 'Locked out');
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -111,7 +111,7 @@ test(
     await space().client.patch(OpenBaoClusters, ref('bao'), { spec: { backup: { timeZone: 'UTC' } } });
     await untilCondition(space(), 'bao', { type: 'EmergencyLoginReady', status: 'True' });
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -127,7 +127,7 @@ test(
     await untilReplaced(members, () => type(CLUSTERS, 'Change it'));
     await untilSettled();
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -150,7 +150,7 @@ test(
     await space().untilReady('bao-2');
     await untilSettled();
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -170,7 +170,7 @@ test(
     expect(await type(UPGRADES, 'Roll back')).toContain('-pre-upgrade-');
     await untilSettled();
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -183,7 +183,7 @@ test(
     });
     expect(output).toContain('Not logged in');
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -195,7 +195,7 @@ test(
       await space().kubectl('annotate', 'openbaocluster/bao', 'poked=true');
     });
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -210,7 +210,7 @@ test(
     await type(CLUSTERS, 'Delete the data too');
     expect(await kept()).toEqual([]);
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test('a deletion that waits for a finalizer can be ended', async () => {

@@ -22,7 +22,7 @@ const terminal = shared(() => Terminal.withBao(space().name));
 const examples = examplesFor(import.meta.filename);
 
 /** Milliseconds, only spent when something is wrong or the machine is busy. */
-const TIMEOUT = 600_000;
+const TIMEOUT_MS = 600_000;
 
 let spec: SpecInput;
 /** Puts the name of the latest OpenBaoRestore into an example. */
@@ -68,7 +68,7 @@ test(
     });
     await type('outage/restore', 'Prove both logins');
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -80,7 +80,7 @@ test(
     await expectSecret('last-write');
     expect(await terminal().type('kubectl openbao backup --wait')).toEqual(succeeds());
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -95,7 +95,7 @@ test(
     await expectSecret('last-write');
     expect(await type('outage/rebuild', 'Which disks to free')).toContain(`${space().name}/data-bao-0`);
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -112,7 +112,7 @@ test(
       succeeds('bao-backup-serviceaccount'),
     );
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -131,7 +131,7 @@ test(
     // The storage class of the development cluster cannot expand volumes.
     await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'StorageCannotGrow' });
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -156,7 +156,7 @@ test(
     });
     expect(await server.bao(['read', '-field=value', 'secret/greeting'])).toBe('backed-up');
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test('all examples are typed', () => expect(examples.left()).toEqual([]));

@@ -3,7 +3,7 @@ import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { nodeOf } from '../harness/node.ts';
-import { Scene, secondsSince, TEST_TIMEOUT } from './scene.ts';
+import { Scene, secondsSince, TEST_TIMEOUT_MS } from './scene.ts';
 
 const scene = shared(() => Scene.start('backup-node'));
 
@@ -44,5 +44,5 @@ test(
     });
     expect(await scene().writer.experienceSince(died)).toMatchObject({ lost: [] });
   },
-  TEST_TIMEOUT,
+  TEST_TIMEOUT_MS,
 );

@@ -3,7 +3,7 @@ import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { untilCondition } from '../harness/managed.ts';
 import { succeeds } from '../harness/terminal.ts';
-import { Scene, secondsSince, TEST_TIMEOUT } from './scene.ts';
+import { Scene, secondsSince, TEST_TIMEOUT_MS } from './scene.ts';
 
 const scene = shared(() => Scene.start('dead-node'));
 
@@ -31,7 +31,7 @@ test(
     const back = { secondsUntilHealthy: secondsSince(booted) };
     expect(await scene().measure('that node returns', booted, back)).toMatchObject({ lost: [] });
   },
-  TEST_TIMEOUT,
+  TEST_TIMEOUT_MS,
 );
 
 test(
@@ -54,5 +54,5 @@ test(
     await scene().untilHealthy();
     expect(await scene().writer.experienceSince(died)).toMatchObject({ lost: [] });
   },
-  TEST_TIMEOUT,
+  TEST_TIMEOUT_MS,
 );

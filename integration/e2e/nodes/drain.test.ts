@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { shared } from '../../servers/shared.ts';
 import { untilCondition } from '../harness/managed.ts';
 import { succeeds } from '../harness/terminal.ts';
-import { Scene, secondsSince, TEST_TIMEOUT } from './scene.ts';
+import { Scene, secondsSince, TEST_TIMEOUT_MS } from './scene.ts';
 
 const scene = shared(() => Scene.start('drain'));
 
@@ -37,7 +37,7 @@ test(
     expect(await scene().measure('each node is drained', began, facts)).toMatchObject({ lost: [] });
     expect(status).not.toContain('delete pvc');
   },
-  TEST_TIMEOUT,
+  TEST_TIMEOUT_MS,
 );
 
 test(
@@ -61,5 +61,5 @@ test(
     await scene().untilHealthy();
     expect(await scene().measure('that drain continues', died)).toMatchObject({ lost: [] });
   },
-  TEST_TIMEOUT,
+  TEST_TIMEOUT_MS,
 );

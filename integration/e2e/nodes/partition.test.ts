@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { shared } from '../../servers/shared.ts';
 import { succeeds } from '../harness/terminal.ts';
-import { Scene, secondsSince, TEST_TIMEOUT } from './scene.ts';
+import { Scene, secondsSince, TEST_TIMEOUT_MS } from './scene.ts';
 
 const scene = shared(() => Scene.start('partition'));
 
@@ -35,5 +35,5 @@ test.each([
     );
     expect(leaders.split('\n')).toHaveLength(1);
   },
-  TEST_TIMEOUT,
+  TEST_TIMEOUT_MS,
 );

@@ -7,7 +7,7 @@ import { until } from '../../servers/until.ts';
 import { untilCondition } from '../harness/managed.ts';
 import { onNode } from '../harness/node.ts';
 import { succeeds } from '../harness/terminal.ts';
-import { Scene, secondsSince, TEST_TIMEOUT, type Placed } from './scene.ts';
+import { Scene, secondsSince, TEST_TIMEOUT_MS, type Placed } from './scene.ts';
 
 const scene = shared(() => Scene.start('two-nodes'));
 
@@ -45,7 +45,7 @@ test(
     await workers.switchOn(...nodes);
     await scene().untilHealthy();
   },
-  TEST_TIMEOUT,
+  TEST_TIMEOUT_MS,
 );
 
 test(
@@ -88,5 +88,5 @@ test(
     expect((await production()).message).not.toContain('majority');
     await space.kubectl('delete', 'persistentvolume', ...disks);
   },
-  TEST_TIMEOUT,
+  TEST_TIMEOUT_MS,
 );

@@ -20,7 +20,7 @@ import { Writer, type Experience } from './writer.ts';
 const RESULTS = 'test-results/nodes.jsonl';
 
 /** Milliseconds for one test: Kubernetes alone takes six minutes to give up a node. */
-export const TEST_TIMEOUT = 1_200_000;
+export const TEST_TIMEOUT_MS = 1_200_000;
 
 /** A member and its node. */
 export interface Placed {

@@ -14,7 +14,7 @@ const space = shared(() => TestNamespace.create('external-restore'));
 const s3 = shared(() => StoreInCluster.open('s3'));
 
 /** Milliseconds, only spent when something is wrong or the machine is busy. */
-const TIMEOUT = 900_000;
+const TIMEOUT_MS = 900_000;
 
 /** Stores a token under the name of a Secret with only the rights that the manual lists. */
 async function storeToken(
@@ -110,5 +110,5 @@ test(
     await space().apply(desired(Secret, { metadata: { name: 'to-backup-login' }, stringData }));
     await untilCondition(space(), 'to-backups', { type: 'BackupReady', status: 'True' });
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
 import type { Condition } from '../../../src/api/condition.ts';
-import type { Outcome } from '../../../src/health/job-outcome.ts';
+import type { JobOutcome } from '../../../src/health/job-outcome.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { CronJob, Secret } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
@@ -30,7 +30,7 @@ async function run(cronJob: 'backup' | 'rehearsal', name: string): Promise<Backu
   return counted(await endOf(space(), name));
 }
 
-async function counted({ uid }: Outcome): Promise<BackupStatus> {
+async function counted({ uid }: JobOutcome): Promise<BackupStatus> {
   const { status } = await bao().until(
     'contains the run',
     ({ backup }) => backup?.countedJobs?.includes(uid) === true,

@@ -16,9 +16,9 @@ type Of<Type extends Action['type']> = Extract<Action, { readonly type: Type }>;
 
 const SNAPSHOT = 'sys/storage/raft/snapshot';
 /** Milliseconds until followers have what their leader has committed. */
-const REPLICATION = 300;
+const REPLICATION_MS = 300;
 /** Milliseconds until autopilot knows of a new vote. Before that it promotes a removed peer again, which adds it back. */
-const AUTOPILOT = 2_500;
+const AUTOPILOT_MS = 2_500;
 
 /** The field at a path of names in a response's body; undefined if there is none. */
 export function fieldOf({ body }: Response, ...names: readonly string[]): unknown {
@@ -149,7 +149,7 @@ export class Client {
   /** Logs in first, as the executor does: whether a standby has applied anything since its start must not depend on chance. */
   async #snapshot(at: Name): Promise<Outcome> {
     await this.#logIn(at, 'jwt', true);
-    await this.servers.pass(REPLICATION);
+    await this.servers.pass(REPLICATION_MS);
     const { status, body: archive } = await this.#asAdmin(at, { method: 'GET', path: SNAPSHOT });
     if (!Buffer.isBuffer(archive)) return { status };
     const {
@@ -200,7 +200,7 @@ export class Client {
   }
 
   async #removePeer({ at, peer }: Of<'remove peer'>): Promise<Outcome> {
-    await this.servers.pass(AUTOPILOT);
+    await this.servers.pass(AUTOPILOT_MS);
     const request = { method: 'POST', path: 'sys/storage/raft/remove-peer', body: { server_id: peer } };
     return { status: (await this.#asAdmin(at, request)).status };
   }

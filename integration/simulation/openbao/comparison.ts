@@ -10,7 +10,7 @@ import { RealServers } from './real-servers.ts';
 import { MEMBERS, type Name, NAMES } from './servers.ts';
 
 /** Actions after which the facts are compared. */
-export type Step = readonly Action[];
+export type ActionGroup = readonly Action[];
 
 /** The fake after a history. */
 export interface Replay {
@@ -27,7 +27,7 @@ export interface Replay {
 }
 
 interface Played {
-  readonly step: Step;
+  readonly step: ActionGroup;
   /** The member that led the real servers afterwards. */
   readonly leader: Name | undefined;
 }
@@ -41,9 +41,9 @@ const TOLERANCE = 2;
 /** Entries that 2.4 has and 2.6 has not: its feature flags, and two that a rotation of the root key writes. */
 const OLDER_ENTRIES = isOlder(VERSIONS.openbao, '2.6.0') ? 3 : 0;
 /** Milliseconds that real servers get to arrive at the facts of the fake. */
-const TIMEOUT = 40_000;
+const TIMEOUT_MS = 40_000;
 /** Milliseconds between two looks at them. */
-const POLL = 250;
+const POLL_MS = 250;
 /**
  * Milliseconds for which a real server has to stay sealed, or without a leader, since each one that starts passes through these states.
  * An election after a start takes up to 6 s, and a join as long.
@@ -70,7 +70,7 @@ export class Comparison {
   }
 
   /** The steps so far. */
-  get steps(): Step[] {
+  get steps(): ActionGroup[] {
     return this.#history.map(({ step }) => step);
   }
 
@@ -79,7 +79,7 @@ export class Comparison {
    * @returns the facts that both sides show
    * @throws with all steps and the servers' logs, if the two differ
    */
-  async step(...step: Step): Promise<Facts> {
+  async step(...step: ActionGroup): Promise<Facts> {
     try {
       const outcomes = await performAll(this.#client, step);
       await this.#untilEqual(step);
@@ -105,7 +105,7 @@ export class Comparison {
   }
 
   /** Chance decides real elections, so the fake replays the history with each leader that is seen as its favorite. */
-  async #untilEqual(step: Step): Promise<void> {
+  async #untilEqual(step: ActionGroup): Promise<void> {
     const replays = new Map<Name | undefined, Replay>();
     const begun = performance.now();
     let differed = begun;
@@ -116,8 +116,8 @@ export class Comparison {
       replays.set(leader, fake);
       const difference = await this.#differenceTo(fake, states);
       if (difference !== undefined) differed = performance.now();
-      if (differed - begun > TIMEOUT) throw new Error(difference);
-      const left = difference === undefined ? differed + timeToStay(step, fake) - performance.now() : POLL;
+      if (differed - begun > TIMEOUT_MS) throw new Error(difference);
+      const left = difference === undefined ? differed + timeToStay(step, fake) - performance.now() : POLL_MS;
       if (left <= 0) {
         this.#history.push({ step, leader });
         this.fake = fake;
@@ -170,7 +170,7 @@ export class Comparison {
   }
 }
 
-async function performAll(client: Client, step: Step): Promise<Outcome[]> {
+async function performAll(client: Client, step: ActionGroup): Promise<Outcome[]> {
   const outcomes: Outcome[] = [];
   for (const action of step) outcomes.push(await client.perform(action));
   return outcomes;
@@ -198,7 +198,7 @@ async function replay(history: readonly Played[]): Promise<Replay> {
   return { servers, client, outcomes, unpredictable, facts: await readFacts(client) };
 }
 
-function timeToStay(step: Step, { servers, facts }: Replay): number {
+function timeToStay(step: ActionGroup, { servers, facts }: Replay): number {
   const times = step.map((action) => {
     if (action.type !== 'start') return 0;
     if (facts[action.at].state === 'sealed') return STAYS.sealed;

@@ -16,7 +16,7 @@ import {
 } from './servers.ts';
 
 /** Milliseconds that are enough for an election, a join and the vote after it. */
-const SETTLING = 25_000;
+const SETTLING_MS = 25_000;
 
 /** Servers of the fake, on a clock of their own. */
 export class FakeServers implements Servers {
@@ -49,12 +49,12 @@ export class FakeServers implements Servers {
 
   /** Waits until nothing changes any more. If the favorite is then a voter that follows, it takes over, as on a busy machine. */
   async settle(): Promise<void> {
-    await this.pass(SETTLING);
+    await this.pass(SETTLING_MS);
     const { raft } = this.#openbao;
     const favorite = raft.at(raft.favorite ?? '');
     if (favorite?.leader === undefined || favorite.isLeader) return;
     raft.stepDown(favorite.leader);
-    await this.pass(SETTLING);
+    await this.pass(SETTLING_MS);
   }
 
   start(name: Name, { keys: [current, previous], initializes }: Start): Promise<void> {

@@ -12,7 +12,7 @@ import {
   stop,
   write,
 } from './actions.ts';
-import type { Replay, Step } from './comparison.ts';
+import type { Replay, ActionGroup } from './comparison.ts';
 import { STANDBYS_SERVE } from './facts.ts';
 import { type Keys, MEMBERS, type Name, OTHER } from './servers.ts';
 
@@ -34,7 +34,7 @@ interface Kind {
   /** About how long real servers take for it. */
   readonly seconds: number;
   /** Empty if the situation does not allow it. */
-  readonly plan: (situation: Situation) => Step;
+  readonly plan: (situation: Situation) => ActionGroup;
 }
 
 /** A generated step, which becomes actions only in a situation. */
@@ -63,7 +63,7 @@ const serving = (situation: Situation): Name[] => {
 /** A step at one of some servers. */
 function at(
   candidates: (situation: Situation) => Name[],
-  plan: (name: Name, situation: Situation) => Step | Action | false,
+  plan: (name: Name, situation: Situation) => ActionGroup | Action | false,
 ): Kind['plan'] {
   return (situation) => {
     const name = situation.pick(candidates(situation));
@@ -85,7 +85,7 @@ function withToken(type: 'use token' | 'revoke token'): Kind['plan'] {
   });
 }
 
-function restoreAt(name: Name, { fake, pick, oneOf }: Situation): Step {
+function restoreAt(name: Name, { fake, pick, oneOf }: Situation): ActionGroup {
   const snapshot = pick([...fake.client.snapshots.keys()]);
   return snapshot === undefined
     ? []
@@ -256,7 +256,7 @@ export function planOf(
   { kind, numbers }: Intent,
   fake: Replay,
   size: 1 | 3,
-): { step: Step; seconds: number } {
+): { step: ActionGroup; seconds: number } {
   const left = [...numbers];
   const pick = <T>(items: readonly T[]): T | undefined => items[(left.pop() ?? 0) % items.length];
   const rank = (name: Name): number => Number(fake.facts[name].state !== 'active');
@@ -268,7 +268,7 @@ export function planOf(
 }
 
 /** Restarts the standbys that are unpredictable, as the manual asks after a restore. Empty if there is none. */
-export function repairOf({ servers, unpredictable }: Replay): Step {
+export function repairOf({ servers, unpredictable }: Replay): ActionGroup {
   return unpredictable.flatMap((name) => {
     const [current = '', previous] = servers.at(name)?.settings.keys.map(({ id }) => id) ?? [];
     return [stop(name), start(name, current, previous)];

@@ -6,7 +6,7 @@ import { imageIn } from '../../model/server-pod.ts';
 import { networkObjects } from '../manifests/network-policies.ts';
 import { commonObjects, memberObjects } from '../manifests/objects.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { STEP_TIMEOUT } from '../model/rollout.ts';
+import { STEP_TIMEOUT_MS } from '../model/rollout.ts';
 import type { ClusterSecrets } from '../model/secrets.ts';
 import { bootstrapSecret } from '../openbao/bootstrap.ts';
 import { maintainRaft, NOTHING_DUE } from '../openbao/maintenance.ts';
@@ -14,13 +14,13 @@ import { ensureAdminPassword, isAdminSecretLost, keepAdministrator } from './adm
 import { inOrderOfClaims, renewStatefulSet } from './audit-volumes.ts';
 import { actOnBackups } from './backup/act.ts';
 import { backupObjects } from './backup/objects.ts';
-import type { Refusal } from './backup/refusals.ts';
+import type { RejectedObject } from './backup/refusals.ts';
 import { deleteBootstrapSecret } from './bootstrap-secret.ts';
 import type { Wait } from './choose-member.ts';
 import { withClosedServices } from './disk-check/closed-services.ts';
 import { correctLeaderLabels } from './leader-label.ts';
 import { markSealKeys } from './seal-key/mark.ts';
-import type { Observed, ObservedRunning } from './observe.ts';
+import type { ClusterObservation, ObservedRunning } from './observe.ts';
 import type { MembersPlan, Plan } from './plan.ts';
 import { readerObjects } from './reader.ts';
 import { replaceOutdated } from './replace.ts';
@@ -29,7 +29,7 @@ import { hasUncheckedDisk, scaleMembers, type Scaled } from './scale.ts';
 import { continueSetUp } from './set-up.ts';
 import { advanceIncomingSet, removeOutgoingSet } from './upgrade/blue-green.ts';
 import { takeSnapshot } from './upgrade/jobs.ts';
-import type { Phase } from './upgrade/phases.ts';
+import type { CurrentPhase } from './upgrade/phases.ts';
 import { growVolumes, markVolumes } from './volumes.ts';
 
 /** What a reconcile has done. */
@@ -39,13 +39,13 @@ export interface Done {
   /** Only in the modes that apply the members' objects. */
   readonly rotation?: RotationProgress | undefined;
   /** What Kubernetes has refused for backups and rehearsals. */
-  readonly refused: readonly Refusal[];
+  readonly refused: readonly RejectedObject[];
 }
 
 /** How far the change of members is. */
 export interface MembersDone extends Scaled {
   /** Progress of the incoming or outgoing members of a blue/green upgrade. */
-  readonly phase?: Phase | undefined;
+  readonly phase?: CurrentPhase | undefined;
   /** What the next replacement waits for. */
   readonly wait?: Wait | undefined;
   /** Whether it has waited for longer than any step takes. */
@@ -58,7 +58,7 @@ export interface MembersDone extends Scaled {
  * Performs a plan, in an order that is safe to interrupt after any write. What was observed may be a moment old, so each step that
  * deletes something checks its precondition again.
  */
-export async function act(ctx: ClusterContext, observed: Observed, plan: Plan): Promise<Done> {
+export async function act(ctx: ClusterContext, observed: ClusterObservation, plan: Plan): Promise<Done> {
   const { running } = observed;
   const done =
     running && plan.members
@@ -71,7 +71,11 @@ export async function act(ctx: ClusterContext, observed: Observed, plan: Plan): 
 }
 
 /** Applies the objects of the modes in which no member is added, removed or replaced. */
-async function applyWithoutChanges(ctx: ClusterContext, observed: Observed, plan: Plan): Promise<Refusal[]> {
+async function applyWithoutChanges(
+  ctx: ClusterContext,
+  observed: ClusterObservation,
+  plan: Plan,
+): Promise<RejectedObject[]> {
   const { names, sets, spec } = ctx;
   const { mode, secrets, members } = observed;
   if (mode.name === 'external') return apply(ctx, observed, plan, []);
@@ -94,12 +98,12 @@ async function applyWithoutChanges(ctx: ClusterContext, observed: Observed, plan
  */
 async function apply(
   ctx: ClusterContext,
-  { kubernetesApi: kubernetes }: Pick<Observed, 'kubernetesApi'>,
+  { kubernetesApi: kubernetes }: Pick<ClusterObservation, 'kubernetesApi'>,
   { backupsSuspended }: Pick<Plan, 'backupsSuspended'>,
   ofMembers: readonly Desired[],
-): Promise<Refusal[]> {
+): Promise<RejectedObject[]> {
   const { operator, cluster, names, spec, signal } = ctx;
-  const refused: Refusal[] = [];
+  const refused: RejectedObject[] = [];
   const ofBackups = backupObjects(ctx, backupsSuspended).map(({ condition: type, ...object }): Desired => ({
     ...object,
     refused: (failure) => {
@@ -121,7 +125,7 @@ async function apply(
   return refused;
 }
 
-type Running = Omit<Observed, 'secrets'> & ObservedRunning;
+type Running = Omit<ClusterObservation, 'secrets'> & ObservedRunning;
 
 async function actOnMembers(ctx: ClusterContext, observed: Running, plan: Plan & MembersPlan): Promise<Done> {
   const { members, secrets, setUp } = observed;
@@ -161,7 +165,7 @@ async function maintainAndScale(
 }
 
 /** Milliseconds after an election by which OpenBao knows which members follow the new leader. */
-const AFTER_ELECTION = 20_000;
+const AFTER_ELECTION_MS = 20_000;
 
 /** Makes the maintenance due earlier, after a change whose result only OpenBao knows. */
 async function advanceMaintenance(ctx: ClusterContext, members: readonly Member[]): Promise<void> {
@@ -170,7 +174,7 @@ async function advanceMaintenance(ctx: ClusterContext, members: readonly Member[
   if (isBecomingReady(ctx, members) || (await isAdminSecretLost(ctx)))
     operator.maintenanceSchedule.forget(metadata);
   else if (leader !== undefined && members.some(({ pod, active }) => active && pod !== leader))
-    operator.maintenanceSchedule.advance(metadata, operator.now(), AFTER_ELECTION);
+    operator.maintenanceSchedule.advance(metadata, operator.now(), AFTER_ELECTION_MS);
 }
 
 /** Whether the last member has just become ready. It may have joined, and only OpenBao knows whether it has a vote. */
@@ -252,6 +256,7 @@ function trackProgress(
   );
   const isReported = stuck?.status === 'True' && stuck.observedGeneration === metadata.generation;
   return (
-    operator.progressDeadline.elapsed(metadata, members, { now: operator.now(), isReported }) > STEP_TIMEOUT
+    operator.progressDeadline.elapsed(metadata, members, { now: operator.now(), isReported }) >
+    STEP_TIMEOUT_MS
   );
 }

@@ -8,7 +8,7 @@ import { ADMIN, PASSWORD } from '../../model/administrator.ts';
 import { MANAGED_BY } from '../../model/names.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { hasDefaultLogins } from '../model/default-logins.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import { findAdministrator, setUnusedPassword } from '../openbao/administrator.ts';
 import { adoptSecret, createSecret } from './kept-secrets.ts';
 
@@ -31,7 +31,7 @@ export async function ensureAdminPassword(ctx: ClusterContext): Promise<string |
  * after the restore of a backup from before that login. Afterwards the password is the user's own.
  * @returns whether that login is still to come
  */
-export async function keepAdministrator(ctx: ClusterContext, send: Send): Promise<boolean> {
+export async function keepAdministrator(ctx: ClusterContext, send: SendToLeader): Promise<boolean> {
   const { operator, cluster, names } = ctx;
   const accessor = await findAdministrator(send);
   if (accessor === undefined) return false;

@@ -6,7 +6,7 @@ import { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { isSameRelease, versionOf } from '../../model/image-version.ts';
-import { certificateOf, hostOf, memberNames } from '../../model/names.ts';
+import { certificateOf, memberHost, memberNames } from '../../model/names.ts';
 import { certificateIn, certificateSecretIn, imageIn } from '../../model/server-pod.ts';
 import { checkName } from '../../openbao/tls.ts';
 import { digestOf } from '../../seal-keys/keys.ts';
@@ -117,13 +117,15 @@ function namesMissing(ctx: ReadContext, given: Given, leaf: X509Certificate): Ce
   );
   const all = [...new Set([...present, ...dueMembers(ctx)])];
   const isGrowing = all.length > Math.max(present.length, 1);
-  const missing = all.map((member) => hostOf(names, member)).filter((host) => !covers(leaf, host, isGrowing));
+  const missing = all
+    .map((member) => memberHost(names, member))
+    .filter((host) => !covers(leaf, host, isGrowing));
   if (missing.length === 0) return undefined;
   return {
     reason: 'NamesMissing',
     message: `spec.tls.secretRef: the certificate in Secret ${given.name} lacks the names ${missing.join(', ')}`,
     fix:
-      `Issue it also for ${hostOf(names, '*')}: members, backups and the operator connect by these names. ` +
+      `Issue it also for ${memberHost(names, '*')}: members, backups and the operator connect by these names. ` +
       'A public CA does not sign them: give its certificate to an Ingress instead.',
     isRefused: isGrowing || isWorse(ctx, given, 'NamesMissing'),
   };

@@ -5,7 +5,7 @@ import type { Member } from '../../model/members.ts';
 import { memberNames, type ClusterNames } from '../../model/names.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import type { Replication } from '../model/openbao.ts';
-import { STEP_TIMEOUT } from '../model/rollout.ts';
+import { STEP_TIMEOUT_MS } from '../model/rollout.ts';
 
 /**
  * The next outdated member to replace, or undefined if none may be replaced now.
@@ -21,7 +21,7 @@ export function nextToReplace(members: readonly Member[], replicas: number, now:
   );
   const idle = old
     .filter((member) => member.idle && !member.leaving)
-    .find(({ since }) => !isDoubtful || now.getTime() - since.getTime() > STEP_TIMEOUT);
+    .find(({ since }) => !isDoubtful || now.getTime() - since.getTime() > STEP_TIMEOUT_MS);
   if (idle !== undefined) return idle;
   const broken = old.find(({ ready }) => !ready);
   const well = members.filter(({ ready, leaving }) => ready && !leaving).length;
@@ -134,7 +134,7 @@ function awaitsCertificate({ current }: Member, { failure }: ServerState): boole
 }
 
 /** What to wait for when a member is missing or not ready, so that no other can be replaced. */
-export function whatIsMissing(
+export function whatToWaitFor(
   { members: set }: Pick<ClusterNames, 'members'>,
   members: readonly Member[],
   replicas: number,

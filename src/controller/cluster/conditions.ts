@@ -14,7 +14,7 @@ import { externalFindings } from './external/findings.ts';
 import { leaderFindings } from './leader-check.ts';
 import { apartFindings, clusterFindings, weakQuorumFindings } from './member-findings.ts';
 import type { Mode } from './mode.ts';
-import type { Observed } from './observe.ts';
+import type { ClusterObservation } from './observe.ts';
 import { productionFinding } from './production.ts';
 import { runningVersion } from './running-version.ts';
 import { growingVolume, shrinkFinding } from './volumes.ts';
@@ -29,7 +29,7 @@ interface Parts {
 /** All conditions of a cluster, in every mode. Of several findings of one type, the last one counts. */
 export function conditionsOf(
   ctx: ReadContext,
-  observed: Observed,
+  observed: ClusterObservation,
   done: Done,
   parts: Parts,
 ): readonly Finding[] {
@@ -85,7 +85,7 @@ export function lastFinding<Type extends ConditionType>(
   return known.find((each): each is Finding & Finding<Type> => each.type === wanted);
 }
 
-function serverFindings(ctx: ReadContext, observed: Observed, done: Done, parts: Parts): Finding[] {
+function serverFindings(ctx: ReadContext, observed: ClusterObservation, done: Done, parts: Parts): Finding[] {
   const { operator, names, spec } = ctx;
   const { members, isSetUp, externalServers, running } = observed;
   if (externalServers !== undefined) return externalFindings(ctx, externalServers, parts.backups);
@@ -120,7 +120,7 @@ function serverFindings(ctx: ReadContext, observed: Observed, done: Done, parts:
 }
 
 /** Votes are known only while the operator can log in, and a member that is missing is the greater problem. */
-function knowsVotes(ctx: ReadContext, { members }: Observed, done: Done): boolean {
+function knowsVotes(ctx: ReadContext, { members }: ClusterObservation, done: Done): boolean {
   const isComplete = members.length === ctx.spec.replicas && members.every(({ ready }) => ready);
   return isComplete && lastFinding(OPERATOR_ACCESS, ctx, done)?.status === 'True';
 }
@@ -136,7 +136,7 @@ function modeFindings(mode: Mode): Finding[] {
 }
 
 /** Otherwise replacing a member finds this, which a paused cluster does not attempt. */
-function lastCopyWhilePaused({ mode, members }: Observed): Finding[] {
+function lastCopyWhilePaused({ mode, members }: ClusterObservation): Finding[] {
   if (mode.name !== 'paused' || members.length === 0 || members.some((one) => !one.volumeLeaving)) return [];
   const message =
     'the volumes of all members are being deleted, and go with their pods: delete no pod. Back up now, and then set spec.paused to false';

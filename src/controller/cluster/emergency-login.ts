@@ -8,7 +8,7 @@ import {
   encodeResponse,
   encryptToken,
   refuseEmergencyLogin,
-  REQUEST_LIFE,
+  REQUEST_LIFE_MS,
   requireOwnResponse,
   responseIn,
   responseRef,
@@ -29,7 +29,7 @@ export async function serveEmergencyLogin(ctx: ClusterContext): Promise<void> {
   const request = decodeRequest(text);
   // External servers must never see the operator's token.
   if (request?.uid !== cluster.metadata.uid || ctx.spec.external !== undefined) return;
-  if (Math.abs(operator.now().getTime() - request.time.getTime()) > REQUEST_LIFE) return;
+  if (Math.abs(operator.now().getTime() - request.time.getTime()) > REQUEST_LIFE_MS) return;
   try {
     if (await isOpen(ctx, text)) await writeResponse(ctx, text, await respond(ctx, request));
   } catch (error) {

@@ -7,14 +7,14 @@ import type { ReadContext } from '../model/context.ts';
 import { hasDefaultLogins } from '../model/default-logins.ts';
 import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
 import type { ObservedBackups } from './backup/observe.ts';
-import type { Step } from './backup/steps.ts';
+import type { BackupChange } from './backup/steps.ts';
 
 /** Starts the backup of {@link isFirstBackupOwed}. The caller checks that backups are not suspended, as while a restore is pending. */
 export function firstBackupSteps(
   { cluster, names }: ReadContext,
   { spec, backups, jobs }: ObservedBackups,
   status: BackupStatus,
-): Step[] {
+): BackupChange[] {
   const target = targetUrl(spec.target);
   // One name for each location, so that a run that fails is repeated only after its delay.
   const name = `${names.cluster}-first-${digestOf(`${cluster.metadata.uid} ${target}`)}`;

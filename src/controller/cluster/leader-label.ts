@@ -12,7 +12,7 @@ import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { stateOfMember } from '../model/openbao.ts';
 
 /** What the servers say, where the labels of their pods show several leaders or none. */
-export interface Leadership {
+export interface ReportedLeaders {
   /** Empty if the labels leave no doubt. */
   readonly states: readonly ServerState[];
   /** The pods whose label is wrong, as they were before the servers were asked. */
@@ -25,7 +25,7 @@ const isLabelled = ({ metadata }: Stored<Pod>): boolean => metadata.labels?.[ACT
 export async function observeLeadership(
   { operator, cluster, names, openbao }: ReadContext,
   members: readonly Member[],
-): Promise<Leadership> {
+): Promise<ReportedLeaders> {
   const pods = members.flatMap(({ pod }) => operator.pods.get(`${names.namespace}/${pod}`) ?? []);
   const claims = pods.filter(isLabelled).length;
   const mayHaveLeader = members.filter(({ ready, settled }) => ready && settled).length > members.length / 2;
@@ -43,7 +43,7 @@ export async function observeLeadership(
 /** Corrects those labels, unless a pod has changed since: its OpenBao may know better by now. */
 export async function correctLeaderLabels(
   { operator, signal }: ClusterContext,
-  { mislabelled }: Leadership,
+  { mislabelled }: ReportedLeaders,
 ): Promise<void> {
   for (const pod of mislabelled) {
     const { name, resourceVersion } = pod.metadata;

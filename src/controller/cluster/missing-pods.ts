@@ -4,7 +4,7 @@ import type { ReadContext } from '../model/context.ts';
 import { readPodRefusal } from '../model/pod-refusals.ts';
 
 /** Milliseconds after which Kubernetes has tried to create a pod, and has recorded why that failed. */
-const FIRST_TRY = 15_000;
+const FIRST_TRY_MS = 15_000;
 
 /** What is known of members without a pod. */
 export interface MissingPods {
@@ -27,6 +27,6 @@ export async function checkMissingPods(ctx: ReadContext): Promise<MissingPods> {
   const refusal = await readPodRefusal(ctx, 'StatefulSet', set, unreadable);
   const why =
     refusal === unreadable ? refusal : refusal && `Kubernetes cannot create pod ${missing}: ${refusal}`;
-  const isNew = operator.now().getTime() - Date.parse(set.metadata.creationTimestamp) < FIRST_TRY;
-  return { why, ...(isNew && { requeueAfter: FIRST_TRY }) };
+  const isNew = operator.now().getTime() - Date.parse(set.metadata.creationTimestamp) < FIRST_TRY_MS;
+  return { why, ...(isNew && { requeueAfter: FIRST_TRY_MS }) };
 }

@@ -14,7 +14,7 @@ import { observeBackups, type ObservedBackups } from './backup/observe.ts';
 import { observeCertificates, type ObservedCertificates } from './certificate-status.ts';
 import { readServerStates } from './external/servers.ts';
 import { checkLeader, type LeaderCheck } from './leader-check.ts';
-import { observeLeadership, type Leadership } from './leader-label.ts';
+import { observeLeadership, type ReportedLeaders } from './leader-label.ts';
 import { findMajority, type Majority } from './majority.ts';
 import { checkMissingPods, type MissingPods } from './missing-pods.ts';
 import type { Mode } from './mode.ts';
@@ -23,13 +23,13 @@ import { hasData, keptKeyProblem, SealKeyFailure } from './seal-key/secret.ts';
 import { checkCertificates } from './served-certificate.ts';
 import { observeSetUp, type SetUp } from './set-up.ts';
 import { findMountsObstacle } from './upgrade/mounts-obstacle.ts';
-import type { Phase } from './upgrade/phases.ts';
+import type { CurrentPhase } from './upgrade/phases.ts';
 
 /** Where members reach the API server. */
 type KubernetesApi = Parameters<typeof networkObjects>[0]['kubernetes'];
 
 /** Everything that a reconcile has read. */
-export interface Observed extends ObservedServers {
+export interface ClusterObservation extends ObservedServers {
   readonly mode: Mode;
   /** Undefined while no member claims to lead. */
   readonly leader: LeaderCheck | undefined;
@@ -64,20 +64,20 @@ interface ObservedServers {
 export interface ObservedRunning {
   readonly secrets: ClusterSecrets;
   readonly setUp: SetUp;
-  readonly leadership: Leadership;
+  readonly leadership: ReportedLeaders;
   readonly missingPods: MissingPods;
   /** Why the disks do not open. It stops nothing, since members have to be replaced once the key is there. */
   readonly keyProblem: string | undefined;
   /** Why the mounts in OpenBao do not allow the desired version. */
-  readonly mountsObstacle: Phase | undefined;
+  readonly mountsObstacle: CurrentPhase | undefined;
 }
 
 /** Reads the state of a cluster from Kubernetes and OpenBao. */
-export async function observe(
+export async function observeCluster(
   ctx: ReadContext,
   mode: Mode,
   secrets: ClusterSecrets | undefined,
-): Promise<Observed> {
+): Promise<ClusterObservation> {
   const servers = await observeServers(ctx, mode, secrets);
   const sealKeys = await readSealKeys(ctx);
   const { backup } = ctx.spec;

@@ -8,10 +8,10 @@ import { ensureSecrets } from './ensure-secrets.ts';
 import { runInit } from './init/pipeline.ts';
 import { awaitsData } from './init/state.ts';
 import { appliesMembers, type Mode } from './mode.ts';
-import { observe } from './observe.ts';
+import { observeCluster } from './observe.ts';
 import { guardVolumes, type OldVolumes } from './old-volumes.ts';
-import { planFor } from './plan.ts';
-import { reportOf } from './report.ts';
+import { planCluster } from './plan.ts';
+import { clusterReport } from './report.ts';
 import { RECHECK_INTERVAL, requeueAfter } from './requeue.ts';
 import { writeStatus } from './status.ts';
 
@@ -39,10 +39,10 @@ async function runPass(ctx: ClusterContext, mode: Mode, old?: OldVolumes): Promi
   if (appliesMembers(mode) && awaitsData(ctx)) return runInit(ctx);
   if (appliesMembers(mode)) requireWorkingAuditDevices(ctx);
   const secrets = appliesMembers(mode) ? await ensureSecrets(ctx) : undefined;
-  const observed = await observe(ctx, mode, secrets);
-  const plan = planFor(ctx, observed);
+  const observed = await observeCluster(ctx, mode, secrets);
+  const plan = planCluster(ctx, observed);
   const reconciled = { observed, plan, done: await act(ctx, observed, plan) };
-  const report = reportOf(ctx, reconciled);
+  const report = clusterReport(ctx, reconciled);
   const status = await writeStatus(ctx, {
     ...report,
     fields: { ...report.fields, oldVolumes: old?.status, diskCheck: ctx.diskCheck },

@@ -5,11 +5,11 @@ import { suspendsBackups } from '../../seal-keys/rotation.ts';
 import type { ReadContext } from '../model/context.ts';
 import { delaysBackups, isProgressing } from '../model/rollout.ts';
 import type { ObservedBackups } from './backup/observe.ts';
-import { planBackups, type BackupFacts, type BackupPlan } from './backup/plan.ts';
+import { planBackups, type BackupPlanInput, type BackupPlan } from './backup/plan.ts';
 import { retrySteps, retryTime } from './backup/retry.ts';
 import { isClosed } from './external/servers.ts';
 import { firstBackupSteps, isFirstBackupOwed } from './first-backup.ts';
-import type { Observed } from './observe.ts';
+import type { ClusterObservation } from './observe.ts';
 import { planScale, type ScalePlan } from './scale.ts';
 import { planUpgrade, type UpgradePlan } from './upgrade/plan.ts';
 import { planSecondSet, type SecondSet } from './upgrade/second-set.ts';
@@ -33,7 +33,7 @@ export interface MembersPlan {
 }
 
 /** Decides what to do. It sends no request. */
-export function planFor(ctx: ReadContext, observed: Observed): Plan {
+export function planCluster(ctx: ReadContext, observed: ClusterObservation): Plan {
   const { mode, sealKeys, externalServers } = observed;
   const members = observed.running && planMembers(ctx, observed);
   const backupsSuspended =
@@ -54,11 +54,11 @@ export function planFor(ctx: ReadContext, observed: Observed): Plan {
 }
 
 /** A backup of data that a restore is about to replace, or of disks that may be old, would become the latest one. */
-function mayBeReplaced({ operator, names, diskCheck }: ReadContext, { mode }: Observed): boolean {
+function mayBeReplaced({ operator, names, diskCheck }: ReadContext, { mode }: ClusterObservation): boolean {
   return mode.name === 'restoring' || restoresOf(operator, names).length > 0 || holdsDisks(diskCheck);
 }
 
-function planAllBackups(ctx: ReadContext, observed: ObservedBackups, facts: BackupFacts): BackupPlan {
+function planAllBackups(ctx: ReadContext, observed: ObservedBackups, facts: BackupPlanInput): BackupPlan {
   const plan = planBackups(ctx, observed, facts);
   const { status } = plan;
   const isFirstOwed = facts.mode.name === 'running' && isFirstBackupOwed(ctx, observed, status);
@@ -69,14 +69,17 @@ function planAllBackups(ctx: ReadContext, observed: ObservedBackups, facts: Back
   return { ...plan, isFirstOwed, retryAt, backupSteps: [...plan.backupSteps, ...starts] };
 }
 
-function planMembers(ctx: ReadContext, { members, isSetUp, running }: Observed): MembersPlan {
+function planMembers(ctx: ReadContext, { members, isSetUp, running }: ClusterObservation): MembersPlan {
   const upgrade = planUpgrade(ctx, members, isSetUp, running?.mountsObstacle);
   if (!isSetUp) return { upgrade, secondSet: undefined, scale: undefined };
   return { upgrade, secondSet: planSecondSet(ctx, upgrade), scale: planScale(ctx, members) };
 }
 
 /** Whether members are being initialized, added, removed or replaced, or are about to elect a leader. */
-function isChanging({ operator, cluster, sets, spec }: ReadContext, { members, isSetUp }: Observed): boolean {
+function isChanging(
+  { operator, cluster, sets, spec }: ReadContext,
+  { members, isSetUp }: ClusterObservation,
+): boolean {
   const { conditions } = cluster.status ?? {};
   return (
     !isSetUp ||

@@ -18,12 +18,12 @@ import { writeStatus } from './status.ts';
 import { deleteStrayJobs } from './stray-jobs.ts';
 
 /** Milliseconds between reconciles while the operator has no permissions in the namespace. */
-const PERMISSIONS_POLL_INTERVAL = 10_000;
+const PERMISSIONS_POLL_INTERVAL_MS = 10_000;
 /** Milliseconds for which missing permissions of a new cluster are not reported: the provisioner is about to grant them. */
-const GRACE_PERIOD = 5_000;
+const GRACE_PERIOD_MS = 5_000;
 
 /** Milliseconds for a claim that was just labelled, or the pod of a Job, to reach the cache. */
-const CACHE_DELAY = 1_000;
+const CACHE_DELAY_MS = 1_000;
 
 /** What a reconcile has even if the spec is invalid. */
 type Subject = Pick<ClusterContext, 'operator' | 'cluster' | 'secrets' | 'signal'>;
@@ -51,7 +51,7 @@ export async function reconcileCluster(
     const ctx = contextOf(operator, cluster, signal, { secrets });
     await serveEmergencyLogin(ctx);
     await deleteStrayJobs(ctx);
-    if ((await adoptClaims(ctx)) || (await awaitsReport(ctx))) return { requeueAfter: CACHE_DELAY };
+    if ((await adoptClaims(ctx)) || (await awaitsReport(ctx))) return { requeueAfter: CACHE_DELAY_MS };
     return { requeueAfter: await runPipeline(ctx, modeOf(ctx)) };
   } catch (error) {
     return handleFailure(subject, error);
@@ -90,7 +90,7 @@ async function stall(subject: Subject, failure: Failure): Promise<void> {
 async function waitForPermissions(subject: Subject): Promise<Result> {
   const { operator, cluster } = subject;
   const age = operator.now().getTime() - Date.parse(cluster.metadata.creationTimestamp);
-  if (age < GRACE_PERIOD) return { requeueAfter: 500 };
+  if (age < GRACE_PERIOD_MS) return { requeueAfter: 500 };
   await writeStatus(subject, { findings: unservedConditions(cluster) });
-  return { requeueAfter: PERMISSIONS_POLL_INTERVAL };
+  return { requeueAfter: PERMISSIONS_POLL_INTERVAL_MS };
 }

@@ -9,7 +9,7 @@ import { memberNames, namesOf } from '../../model/names.ts';
 import type { Peer } from '../model/openbao.ts';
 import { member } from '../testing/member.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
-import { canLose, chooseMember, nextToReplace, whatIsMissing } from './choose-member.ts';
+import { canLose, chooseMember, nextToReplace, whatToWaitFor } from './choose-member.ts';
 import { deleteVolumes } from './volumes.ts';
 
 const NOW = new Date(3_600_000);
@@ -154,13 +154,13 @@ test.each<[string, object, RegExp]>([
     /bao-1.*ImagePullBackOff.*undo the last/,
   ],
 ])('the status has the fix when a member is missing because %s', (_why, change, words) => {
-  const { reason, fix = '' } = whatIsMissing({ members: 'bao' }, three({}, change), 3);
+  const { reason, fix = '' } = whatToWaitFor({ members: 'bao' }, three({}, change), 3);
   expect(`${reason} ${fix}`).toMatch(words);
 });
 
 test('the status names the member that has no pod', () => {
   const members = [member(0), member(2)];
-  expect(whatIsMissing({ members: 'bao' }, members, 3)).toMatchObject({
+  expect(whatToWaitFor({ members: 'bao' }, members, 3)).toMatchObject({
     reason: 'bao-1 has no pod',
     fix: expect.stringContaining('kubectl describe statefulset bao'),
   });

@@ -17,7 +17,7 @@ import {
   canLose,
   chooseMember,
   nextToReplace,
-  whatIsMissing,
+  whatToWaitFor,
   type MemberChoice,
   type Wait,
 } from './choose-member.ts';
@@ -50,7 +50,7 @@ export async function replaceOutdated(ctx: ClusterContext, around: ReplaceInput)
   // A sidecar may have failed in all of them, which only a replacement fixes. OpenBao's own readiness decides then.
   const serving = members.map((one) => (one.current ? one : { ...one, ready: one.serves }));
   const next = nextToReplace(members, replicas, now) ?? nextToReplace(serving, replicas, now);
-  if (next === undefined) return whatIsMissing(ctx.names, members, replicas);
+  if (next === undefined) return whatToWaitFor(ctx.names, members, replicas);
   if (!next.ready) return replaceMember(ctx, next);
   if (replicas === 1 && next.volumeLeaving) return replaceMember(ctx, next);
   const failed = failedHandOver(ctx, around);

@@ -13,7 +13,7 @@ import { backupReport, NO_BACKUP_REPORT, unwantedReport, type BackupReport } fro
 import { reportCertificates } from './certificate-status.ts';
 import { conditionsOf, lastFinding } from './conditions.ts';
 import { factsIn } from './external/servers.ts';
-import type { Observed } from './observe.ts';
+import type { ClusterObservation } from './observe.ts';
 import type { Plan } from './plan.ts';
 import { reportSelfInit } from './self-init-changes.ts';
 import { servedSpecOf } from './served-spec.ts';
@@ -22,7 +22,7 @@ import { describeUpgrade, isWarning, UPGRADED } from './upgrade/phases.ts';
 
 /** Everything that a reconcile has observed, planned and done. */
 export interface Reconciled {
-  readonly observed: Observed;
+  readonly observed: ClusterObservation;
   readonly plan: Plan;
   readonly done: Done;
 }
@@ -33,7 +33,7 @@ export interface Report extends StatusUpdate {
 }
 
 /** Computes the status, conditions and events of a cluster. It sends no request. */
-export function reportOf(ctx: ReadContext, reconciled: Reconciled): Report {
+export function clusterReport(ctx: ReadContext, reconciled: Reconciled): Report {
   const { observed, done } = reconciled;
   const backups = reportBackups(ctx, reconciled);
   const upgrade = reportUpgrade(ctx, reconciled);
@@ -78,7 +78,10 @@ function reportBackups(ctx: ReadContext, { observed, plan, done }: Reconciled): 
   return backupReport(ctx, observed.backups, plan.backups, around);
 }
 
-function serverFields({ cluster }: ReadContext, { externalServers, members }: Observed): ClusterStatus {
+function serverFields(
+  { cluster }: ReadContext,
+  { externalServers, members }: ClusterObservation,
+): ClusterStatus {
   return externalServers ? factsIn(externalServers, cluster.status) : describeMembers(members, cluster);
 }
 

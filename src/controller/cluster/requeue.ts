@@ -2,14 +2,14 @@ import type { ClusterStatus } from '../../api/cluster/status.ts';
 import { blockingStall } from '../../api/condition.ts';
 import { isTrue } from '../../kube/conditions.ts';
 import type { Member } from '../../model/members.ts';
-import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
+import { RESYNC_INTERVAL_MS } from '../model/maintenance-schedule.ts';
 import type { MembersDone } from './act.ts';
 import type { ObservedRunning } from './observe.ts';
 import type { Reconciled, Report } from './report.ts';
 import { UPGRADED } from './upgrade/phases.ts';
 
 /** Milliseconds between reconciles while OpenBao has not yet done what was requested. */
-const POLL_INTERVAL = 2_000;
+const POLL_INTERVAL_MS = 2_000;
 /** The same while something that is not watched may change, such as a Secret, a quota or a sealed member. */
 export const RECHECK_INTERVAL = 15_000;
 /** The same for external servers, whose changes cause no event. */
@@ -27,11 +27,11 @@ export function requeueAfter(
   status: ClusterStatus,
 ): number {
   return Math.min(
-    observed.externalServers ? EXTERNAL_INTERVAL : RESYNC_INTERVAL,
-    status.awaitsFirstLogin === true ? FIRST_LOGIN_INTERVAL : RESYNC_INTERVAL,
-    done.rotation?.requeueAfter ?? RESYNC_INTERVAL,
-    backups.needsPolling ? RECHECK_INTERVAL : RESYNC_INTERVAL,
-    backups.requeueAfter ?? RESYNC_INTERVAL,
+    observed.externalServers ? EXTERNAL_INTERVAL : RESYNC_INTERVAL_MS,
+    status.awaitsFirstLogin === true ? FIRST_LOGIN_INTERVAL : RESYNC_INTERVAL_MS,
+    done.rotation?.requeueAfter ?? RESYNC_INTERVAL_MS,
+    backups.needsPolling ? RECHECK_INTERVAL : RESYNC_INTERVAL_MS,
+    backups.requeueAfter ?? RESYNC_INTERVAL_MS,
     observed.running && done.members
       ? forMembers(observed.running, done.members, status)
       : forUntouched(observed.members),
@@ -40,7 +40,7 @@ export function requeueAfter(
 
 /** Time alone turns members that are not ready into a lost quorum, which a paused cluster reports too. */
 function forUntouched(members: readonly Member[]): number {
-  return members.every(({ ready }) => ready) ? RESYNC_INTERVAL : RECHECK_INTERVAL;
+  return members.every(({ ready }) => ready) ? RESYNC_INTERVAL_MS : RECHECK_INTERVAL;
 }
 
 function forMembers(
@@ -49,10 +49,10 @@ function forMembers(
   status: ClusterStatus,
 ): number {
   return Math.min(
-    setUp.needsPolling || waitsForOpenBao(done) ? POLL_INTERVAL : RESYNC_INTERVAL,
-    isSettled(status) ? RESYNC_INTERVAL : RECHECK_INTERVAL,
-    missingPods.requeueAfter ?? RESYNC_INTERVAL,
-    done.maintenance.requeueAfter ?? RESYNC_INTERVAL,
+    setUp.needsPolling || waitsForOpenBao(done) ? POLL_INTERVAL_MS : RESYNC_INTERVAL_MS,
+    isSettled(status) ? RESYNC_INTERVAL_MS : RECHECK_INTERVAL,
+    missingPods.requeueAfter ?? RESYNC_INTERVAL_MS,
+    done.maintenance.requeueAfter ?? RESYNC_INTERVAL_MS,
   );
 }
 

@@ -2,7 +2,7 @@ import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import { isOlder } from '../../base/version.ts';
 import { factsIn } from './external/servers.ts';
-import type { Observed } from './observe.ts';
+import type { ClusterObservation } from './observe.ts';
 
 /**
  * The version of OpenBao that a cluster runs: the oldest that a member reports, or else the last known one, or else that of the spec.
@@ -10,7 +10,7 @@ import type { Observed } from './observe.ts';
  */
 export function runningVersion(
   { image, version }: ClusterSpec,
-  { members, externalServers }: Pick<Observed, 'members' | 'externalServers'>,
+  { members, externalServers }: Pick<ClusterObservation, 'members' | 'externalServers'>,
   status: ClusterStatus | undefined,
 ): string | undefined {
   if (externalServers !== undefined) {

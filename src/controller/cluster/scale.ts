@@ -10,7 +10,7 @@ import { isOfOtherMembers } from './disk-check/compare.ts';
 import { deleteVolumes } from './volumes.ts';
 
 /** Milliseconds between checks whether a volume is gone. */
-const VOLUME_POLL_INTERVAL = 2_000;
+const VOLUME_POLL_INTERVAL_MS = 2_000;
 
 /** The next step towards as many members as the spec asks for. */
 export interface ScalePlan {
@@ -139,7 +139,7 @@ export async function scaleMembers(
   if (waitsFor !== undefined) {
     const waiting = withFinding(maintenance, waitingFinding(waitsFor));
     return {
-      maintenance: isPolled ? { ...waiting, requeueAfter: VOLUME_POLL_INTERVAL } : waiting,
+      maintenance: isPolled ? { ...waiting, requeueAfter: VOLUME_POLL_INTERVAL_MS } : waiting,
       replicas: size,
     };
   }

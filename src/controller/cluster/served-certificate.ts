@@ -6,12 +6,12 @@ import { isPair } from '../manifests/certificates.ts';
 import { reloadsCertificate } from '../manifests/configuration.ts';
 import type { ReadContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
-import { API_PORT, certificateOf, hostOf } from '../../model/names.ts';
+import { API_PORT, certificateOf, memberHost } from '../../model/names.ts';
 import { certificateIn } from '../../model/server-pod.ts';
 import { pairIn } from '../model/secrets.ts';
 
 /** Milliseconds after which a member has a new certificate: Kubernetes takes up to two minutes, and OpenBao looks every 30 s. */
-const RELOAD_TIMEOUT = 5 * 60_000;
+const RELOAD_TIMEOUT_MS = 5 * 60_000;
 
 /**
  * Marks members that still serve the old certificate as outdated, once they should have reloaded it.
@@ -26,7 +26,7 @@ export async function checkCertificates(
 ): Promise<readonly Member[]> {
   const { operator, names, sets, signal } = ctx;
   const [digest, since = ''] = certificateIn(sets.active) ?? [];
-  if (digest !== certificateDigest || operator.now().getTime() - Date.parse(since) < RELOAD_TIMEOUT)
+  if (digest !== certificateDigest || operator.now().getTime() - Date.parse(since) < RELOAD_TIMEOUT_MS)
     return members;
   const isOlderThanThat = ({ pod }: Member): boolean => {
     const { creationTimestamp = since } = operator.pods.get(`${names.namespace}/${pod}`)?.metadata ?? {};
@@ -37,7 +37,7 @@ export async function checkCertificates(
   );
   if (asked.length === 0) return members;
   const wanted = fingerprintIn(certificate);
-  const served = await Promise.all(asked.map(({ pod }) => send(hostOf(names, pod), signal)));
+  const served = await Promise.all(asked.map(({ pod }) => send(memberHost(names, pod), signal)));
   const late = asked.filter((_member, index) => served[index] !== undefined && served[index] !== wanted);
   if (late.length === 0) return members;
   await refuseBroken(ctx);

@@ -1,13 +1,13 @@
 import { isOlder } from '../../base/version.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { serverOf } from '../../model/members.ts';
+import { serverContainerStatus } from '../../model/members.ts';
 
 /** Lines of OpenBao's log, which may be mixed into other output. */
 const LOG_LINES = /\s\d{4}-\d\d-\d\dT\S+ \[.*/g;
 
 /** The self-initialization request that failed and why, as OpenBao printed it before it exited. */
-export function failureOf(pod: Stored<Pod>): string | undefined {
+export function parseSetUpFailure(pod: Stored<Pod>): string | undefined {
   const [message] =
     /^(initialize\.\[|.*self-initialization failed)[^]*?(?=\n\s*\n|$(?![^]))/m.exec(
       unquote(lastOutput(pod)),
@@ -35,7 +35,7 @@ export function isPartiallyInitialized(pod: Stored<Pod>): boolean {
 }
 
 function lastOutput(pod: Stored<Pod>): string {
-  const { state, lastState } = serverOf(pod) ?? {};
+  const { state, lastState } = serverContainerStatus(pod) ?? {};
   return [state, lastState].map((one) => one?.terminated?.message ?? '').join('\n\n');
 }
 
@@ -49,7 +49,7 @@ const HANGS_SINCE = '2.5.3';
 export function mayHangSince(pod: Stored<Pod>): Date | undefined {
   // OpenBao sets this label late in its startup, so a slow download of a plugin does not count.
   const version = pod.metadata.labels?.['openbao-version'];
-  const started = serverOf(pod)?.state?.running?.startedAt;
+  const started = serverContainerStatus(pod)?.state?.running?.startedAt;
   if (version === undefined || started === undefined || isOlder(version, HANGS_SINCE)) return undefined;
   return new Date(started);
 }

@@ -5,25 +5,25 @@ import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
-import { isReady, serverOf } from '../../model/members.ts';
+import { isReady, serverContainerStatus } from '../../model/members.ts';
 import { memberNames } from '../../model/names.ts';
 import { bringsData } from '../../model/old-volumes.ts';
 import { claimOf, isSetUp, isUnchecked, volumesOf } from '../model/volumes.ts';
 import { accessFinding } from '../openbao/operator-access.ts';
-import { failureOf, isPartiallyInitialized, mayHangSince } from './set-up-failure.ts';
+import { parseSetUpFailure, isPartiallyInitialized, mayHangSince } from './set-up-failure.ts';
 import { markVolumes } from './volumes.ts';
 import { stateOfMember } from '../model/openbao.ts';
 
 /** Milliseconds after which a failed set-up is retried although the spec is unchanged. */
-const RETRY_INTERVAL = 5 * 60_000;
+const RETRY_INTERVAL_MS = 5 * 60_000;
 
 /** Milliseconds that a restarted first member gets to become ready before it counts as hanging. */
-const START_TIMEOUT = 20_000;
+const START_TIMEOUT_MS = 20_000;
 /** Milliseconds after the creation of the volume in which new pods are stopped for that. Later ones may just be slow to start. */
-const STOP_PERIOD = 3 * 60_000;
+const STOP_PERIOD_MS = 3 * 60_000;
 
 /** Milliseconds in which a server with data of its own unseals and leads, if it can do that alone. */
-const ELECTION_TIMEOUT = 30_000;
+const ELECTION_TIMEOUT_MS = 30_000;
 
 /** The state of a cluster's initial set-up. */
 export interface SetUp {
@@ -68,7 +68,7 @@ async function observeFirstMember(ctx: ReadContext): Promise<SetUp> {
 
 async function observeServer(ctx: ReadContext, first: First): Promise<SetUp> {
   const { pod, volume } = first;
-  const mayBeKept = isUnchecked(volume) && serverOf(pod)?.state?.running !== undefined;
+  const mayBeKept = isUnchecked(volume) && serverContainerStatus(pod)?.state?.running !== undefined;
   if (mayBeKept && (await hasKeptData(ctx, pod)))
     return { ...DONE, next: { action: 'keep', member: pod.metadata.name } };
   const found = isReady(pod) ? await observeLogin(ctx, first) : observeStart(ctx, first);
@@ -77,8 +77,8 @@ async function observeServer(ctx: ReadContext, first: First): Promise<SetUp> {
 
 /** Whether a server has data that it cannot serve alone: it lacks the other members, or the seal key. A new one responds only once it leads. */
 async function hasKeptData({ operator, names, openbao }: ReadContext, pod: Stored<Pod>): Promise<boolean> {
-  const started = Date.parse(serverOf(pod)?.state?.running?.startedAt ?? '');
-  if (operator.now().getTime() - started < ELECTION_TIMEOUT) return false;
+  const started = Date.parse(serverContainerStatus(pod)?.state?.running?.startedAt ?? '');
+  if (operator.now().getTime() - started < ELECTION_TIMEOUT_MS) return false;
   const { role } = stateOfMember(await openbao.readStates(), names, pod.metadata.name) ?? {};
   return role === 'standby' || role === 'sealed';
 }
@@ -89,7 +89,7 @@ const isDeleted = ({ metadata }: First['pod' | 'volume']): boolean =>
 function observeFailure(ctx: ReadContext, first: First): SetUp | undefined {
   // From 2.5.3 on, the next start does not repeat why the set-up failed.
   if (isPartiallyInitialized(first.pod)) return failedSetUp(ctx, first, lastFailure(ctx.cluster)?.message);
-  const failure = failureOf(first.pod);
+  const failure = parseSetUpFailure(first.pod);
   return failure === undefined ? undefined : failedSetUp(ctx, first, `${FAILED}: ${failure}`);
 }
 
@@ -103,15 +103,19 @@ function observeStart({ operator, cluster }: ReadContext, first: First): SetUp {
   const stop: SetUp = { ...UNDER_WAY, next: { action: 'stop', pod } };
   if (waitsForDeletedVolume(first)) return stop;
   const since = mayHangSince(pod);
-  if (since === undefined || !hasRestarted(first) || podDelay(first) > STOP_PERIOD) return UNDER_WAY;
-  return operator.now().getTime() - since.getTime() > START_TIMEOUT
+  if (since === undefined || !hasRestarted(first) || podDelay(first) > STOP_PERIOD_MS) return UNDER_WAY;
+  return operator.now().getTime() - since.getTime() > START_TIMEOUT_MS
     ? stop
     : { ...UNDER_WAY, needsPolling: true };
 }
 
 /** Whether a pod was scheduled just before its volume was deleted. Each then waits for the other. */
 function waitsForDeletedVolume({ pod, volume }: First): boolean {
-  return isDeleted(volume) && pod.spec?.nodeName !== undefined && serverOf(pod)?.state?.running === undefined;
+  return (
+    isDeleted(volume) &&
+    pod.spec?.nodeName !== undefined &&
+    serverContainerStatus(pod)?.state?.running === undefined
+  );
 }
 
 function isOlderThanCluster({ metadata }: First['volume'], cluster: ReadContext['cluster']): boolean {
@@ -178,7 +182,7 @@ const AT_ONCE = 2_000;
 
 /** Whether this is not the first server process on the volume. */
 export function hasRestarted(first: First): boolean {
-  return (serverOf(first.pod)?.restartCount ?? 0) > 0 || podDelay(first) > AT_ONCE;
+  return (serverContainerStatus(first.pod)?.restartCount ?? 0) > 0 || podDelay(first) > AT_ONCE;
 }
 
 /** Milliseconds from the creation of the volume to that of the pod. */
@@ -218,7 +222,7 @@ function isDue(cluster: ClusterContext['cluster'], now: Date): boolean {
   if (before === undefined) return false;
   return (
     before.observedGeneration !== cluster.metadata.generation ||
-    now.getTime() - new Date(before.lastTransitionTime).getTime() > RETRY_INTERVAL
+    now.getTime() - new Date(before.lastTransitionTime).getTime() > RETRY_INTERVAL_MS
   );
 }
 

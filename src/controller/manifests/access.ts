@@ -2,7 +2,14 @@ import type { ServiceSpec } from '../../api/cluster/network.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { PodDisruptionBudget, Role, RoleBinding, Service, ServiceAccount } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import { API_PORT, hostOf, labelsOf, RAFT_PORT, selectorOf, type ClusterNames } from '../../model/names.ts';
+import {
+  API_PORT,
+  memberHost,
+  labelsOf,
+  RAFT_PORT,
+  selectorOf,
+  type ClusterNames,
+} from '../../model/names.ts';
 import { ACTIVE } from '../../model/server-pod.ts';
 
 const metadata = (names: ClusterNames, name: string) => ({
@@ -31,7 +38,7 @@ export function internalService(names: ClusterNames): KubeManifest<Service> {
 export function certificateHosts(names: ClusterNames, { tls, network }: ClusterSpec): string[] {
   const { cluster, namespace, internal } = names;
   return [
-    hostOf(names, '*'),
+    memberHost(names, '*'),
     ...[cluster, internal].flatMap((service) => [
       `${service}.${namespace}.svc`,
       `${service}.${namespace}`,

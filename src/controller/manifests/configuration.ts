@@ -41,7 +41,7 @@ export interface ConfigurationInput {
  * Configuration that all members share. What differs from member to member comes by environment variables:
  * BAO_RAFT_NODE_ID, BAO_API_ADDR and BAO_CLUSTER_ADDR.
  */
-export function serverConfiguration(
+export function memberConfiguration(
   names: ClusterNames,
   spec: ClusterSpec,
   { image, readsFolders = false, members, unsealKeyId, previousKeyId, joins }: ConfigurationInput,

@@ -6,7 +6,7 @@ import { withoutSecrets } from '../../api/target.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
 import { copyJobName } from '../../health/copies.ts';
-import { copyAccess } from '../../model/copy-volumes.ts';
+import { copyCredentials } from '../../model/copy-volumes.ts';
 import { TARGET, targetUrl } from '../../health/target.ts';
 import { labelsOf, serverAddresses } from '../../model/names.ts';
 import { executorJob, type ExecutorInput } from './executor-pod.ts';
@@ -20,7 +20,7 @@ const FOLDER = '/var/run/openbao/copy';
 /** The Job that brings one copy up to date. It has the credentials of both stores, and no login to OpenBao. */
 export function copyJob(input: ExecutorInput, copy: CopySpec): KubeManifest<Job> {
   const { names, spec, backup } = input;
-  const { volumes, volumeMounts, env, credentialsDir } = copyAccess(
+  const { volumes, volumeMounts, env, credentialsDir } = copyCredentials(
     copy,
     backup.target.roleArn !== undefined,
   );

@@ -3,7 +3,7 @@ import { specOf } from '../../api/cluster/resource.ts';
 import { StatefulSet } from '../../kube/kinds.ts';
 import { namesOf } from '../../model/names.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
-import { serverConfiguration } from './configuration.ts';
+import { memberConfiguration } from './configuration.ts';
 import { statefulSet } from './stateful-set.ts';
 
 const names = namesOf({ metadata: { name: 'bao', namespace: 'team', uid: '', generation: 1 } });
@@ -59,7 +59,7 @@ test('members restart for another identity at their cloud, which they get only w
 function configurationOf(listener: object, configuration?: object) {
   const spec = specOf({ spec: { network: { listener }, configuration } });
   const input = { image: 'openbao:2.6.2', members: 1, unsealKeyId: 'key' };
-  const written = JSON.parse(JSON.stringify(serverConfiguration(names, spec, input))) as {
+  const written = JSON.parse(JSON.stringify(memberConfiguration(names, spec, input))) as {
     telemetry?: unknown;
     listener: [{ tcp: Record<string, unknown> }];
   };

@@ -26,8 +26,8 @@ import {
   type ProxyState,
 } from '../../model/server-pod.ts';
 import { clientServices, disruptionBudget, internalService, memberAccount } from './access.ts';
-import { CONFIGURATION_FILE, reloadsCertificate, serverConfiguration } from './configuration.ts';
-import { isProxy, type Variable } from './proxy.ts';
+import { CONFIGURATION_FILE, reloadsCertificate, memberConfiguration } from './configuration.ts';
+import { isProxy, type ContainerVariable } from './proxy.ts';
 import { memberVariables, readsFolders, statefulSet, type MembersInput } from './stateful-set.ts';
 
 /** The desired state of a set of members in this step, which may still differ from the spec. */
@@ -116,7 +116,7 @@ function startOf(
   const configurationFor = (members: number, joins?: ClusterNames): string => {
     const { unsealKeyId, previousKeyId } = secrets;
     const input = { image, readsFolders, members, unsealKeyId, previousKeyId, joins };
-    return JSON.stringify(serverConfiguration(names, spec, input), undefined, 2);
+    return JSON.stringify(memberConfiguration(names, spec, input), undefined, 2);
   };
   const readsCertificateOnce = readsFolders || !reloadsCertificate(image);
   // Cloud providers give a pod its identity when it is made.
@@ -177,7 +177,10 @@ function proxyOf(
   return sealVariables === undefined && set !== undefined ? before : 'none';
 }
 
-function hasVariables(set: Stored<StatefulSet> | undefined, variables: readonly Variable[]): boolean {
+function hasVariables(
+  set: Stored<StatefulSet> | undefined,
+  variables: readonly ContainerVariable[],
+): boolean {
   const { env = [] } = set?.spec?.template.spec?.containers.find(({ name }) => name === SERVER) ?? {};
   // The API server omits empty values.
   const stored = env.map((variable) => ({ value: '', ...variable }));

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { mapValues } from '../../base/map-values.ts';
 import { Secret, StatefulSet } from '../../kube/kinds.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
-import type { Variable } from './proxy.ts';
+import type { ContainerVariable } from './proxy.ts';
 
 const PROXY = { name: 'HTTPS_PROXY', value: 'http://proxy:3128' };
 const TRANSIT = { type: 'transit', credentialsSecretRef: { name: 'own' } };
@@ -30,7 +30,7 @@ function exceptionsIn(kube: OperatorFixture): (string[] | undefined)[] {
   const { env = [], envFrom } = serverIn(kube);
   const own = mapValues(kube.get(Secret, 'own')?.data ?? {}, (text) => atob(text));
   const known = new Map(Object.entries({ KUBERNETES_SERVICE_HOST: '10.96.0.1', ...(envFrom && own) }));
-  const expand = ({ value = '', valueFrom }: Variable): string =>
+  const expand = ({ value = '', valueFrom }: ContainerVariable): string =>
     own[valueFrom?.secretKeyRef?.key ?? ''] ??
     value.replaceAll(/\$\((\w+)\)/g, (whole, other: string) => known.get(other) ?? whole);
   for (const variable of env) known.set(variable.name, expand(variable));

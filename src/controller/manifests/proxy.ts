@@ -3,13 +3,13 @@ import type { Pod } from '../../kube/kinds.ts';
 import type { ClusterNames } from '../../model/names.ts';
 
 /** A variable of a container. */
-export type Variable = NonNullable<NonNullable<Pod['spec']>['containers'][number]['env']>[number];
+export type ContainerVariable = NonNullable<NonNullable<Pod['spec']>['containers'][number]['env']>[number];
 
 /** Both spellings of the list of exceptions: programs differ in which one they read first. */
 export const NO_PROXY: readonly string[] = ['NO_PROXY', 'no_proxy'];
 
 /** Whether a variable names a proxy. */
-export function isProxy({ name, value }: Variable): boolean {
+export function isProxy({ name, value }: ContainerVariable): boolean {
   return /^(HTTPS?_PROXY|https?_proxy)$/.test(name) && value !== '';
 }
 
@@ -23,13 +23,13 @@ interface Sources {
 
 /** The variables with the operator's addresses added to the user's exceptions. Kubernetes joins both, so no Secret is copied. */
 export function withExceptions(
-  variables: readonly Variable[],
+  variables: readonly ContainerVariable[],
   names: Pick<ClusterNames, 'namespace'>,
   { prefix = '', others }: Sources,
-): Variable[] {
+): ContainerVariable[] {
   const lists = NO_PROXY.map((name) => `${prefix}${name}`);
   const given = lists.filter((list) => variables.some(({ name }) => name === list));
-  const list = (name: string, own: readonly string[]): Variable => ({
+  const list = (name: string, own: readonly string[]): ContainerVariable => ({
     name,
     value: [...own, ...ownAddresses(names)].filter(Boolean).join(),
   });

@@ -21,7 +21,7 @@ type Container = PodSpec['containers'][number];
 type Mount = NonNullable<Container['volumeMounts']>[number];
 
 /** The input for a rehearsal. */
-export interface RehearsalInput extends ExecutorInput, SealInput {
+export interface RehearsalJobInput extends ExecutorInput, SealInput {
   /** Size of the latest backup, as far as it is known. */
   readonly bytes?: number | undefined;
   /** Key of the older backup that the last rehearsal has read. */
@@ -37,7 +37,7 @@ const PLUGINS = `${WORK}/plugins`;
  * The CronJob that rehearses restores; `kubectl create job --from=cronjob/<cluster>-rehearsal` starts one on demand. Its pods have no
  * access to the OpenBao of the cluster.
  */
-export function rehearsalCronJob(input: RehearsalInput): KubeManifest<CronJob> {
+export function rehearsalCronJob(input: RehearsalJobInput): KubeManifest<CronJob> {
   const { names, spec, backup, rehearsal } = input;
   const { timeZone } = backup;
   const isValid = scheduleProblem({ schedule: rehearsal.schedule, timeZone }) === undefined;
@@ -64,7 +64,7 @@ export function rehearsalCronJob(input: RehearsalInput): KubeManifest<CronJob> {
 }
 
 /** The pod of `kubectl openbao recover` and `compare` for a cluster without rehearsals, in a CronJob that never runs. */
-export function readerCronJob(input: Omit<RehearsalInput, 'rehearsal'>): KubeManifest<CronJob> {
+export function readerCronJob(input: Omit<RehearsalJobInput, 'rehearsal'>): KubeManifest<CronJob> {
   const cronJob = rehearsalCronJob({ ...input, rehearsal: rehearsalSchema.parse({}) });
   return { ...cronJob, metadata: { ...cronJob.metadata, name: input.names.reader } };
 }
@@ -75,7 +75,7 @@ export function readerCronJob(input: Omit<RehearsalInput, 'rehearsal'>): KubeMan
  * @param args of the executor
  */
 export function readingJobSpec(
-  input: Omit<RehearsalInput, 'rehearsal'>,
+  input: Omit<RehearsalJobInput, 'rehearsal'>,
   timeout: string,
   args: readonly string[],
 ): NonNullable<Job['spec']> {
@@ -103,7 +103,7 @@ export function rehearsalAccount(
 }
 
 function rehearsalJob(
-  input: RehearsalInput,
+  input: RehearsalJobInput,
   args: readonly string[] = ['rehearse'],
 ): NonNullable<Job['spec']> {
   const { names, backup, rehearsal } = input;
@@ -121,7 +121,7 @@ function rehearsalJob(
 }
 
 /** What the pod needs to run the sandbox: OpenBao's program, a work folder and the seal. */
-function sandboxExtras(input: RehearsalInput): PodExtras {
+function sandboxExtras(input: RehearsalJobInput): PodExtras {
   const seal = rehearsalSeal(input);
   const resources = rehearsalResources(input);
   const work: Mount = { name: 'work', mountPath: WORK };
@@ -161,7 +161,7 @@ function copyPrograms(plugin: string | undefined): string[] {
 }
 
 function settingsOf(
-  { rehearsal: { secretPath }, verifiedLast }: RehearsalInput,
+  { rehearsal: { secretPath }, verifiedLast }: RehearsalJobInput,
   seal: RehearsalSeal,
 ): Container['env'] & object {
   const settings = [
@@ -182,7 +182,7 @@ function serverVariables({
   backup,
   rehearsal,
   server,
-}: RehearsalInput): Container['env'] & object {
+}: RehearsalJobInput): Container['env'] & object {
   const all = [...registryVariables(spec, server), ...(spec.env ?? []), ...(rehearsal.env ?? [])];
   const own = [...new Map(all.map((variable) => [variable.name, variable])).values()];
   const variables = own.map((variable) => ({ ...variable, name: `${SERVER_ENV}${variable.name}` }));
@@ -199,7 +199,7 @@ function serverVariables({
 }
 
 /** The credentials of the members' seal. */
-function credentialsOf({ spec: { unseal } }: RehearsalInput): Container['envFrom'] {
+function credentialsOf({ spec: { unseal } }: RehearsalJobInput): Container['envFrom'] {
   const { credentialsSecretRef: ref } = unseal;
   return ref && [{ prefix: SERVER_ENV, secretRef: { name: ref.name } }];
 }

@@ -28,7 +28,7 @@ import {
 import { CONFIGURATION_FILE } from './configuration.ts';
 import { sealPluginOf } from '../../model/seal-plugin.ts';
 import { memberPlacement } from './member-placement.ts';
-import { NO_PROXY, withExceptions, type Variable } from './proxy.ts';
+import { NO_PROXY, withExceptions, type ContainerVariable } from './proxy.ts';
 import { podSecurity } from './security-context.ts';
 
 type PodSpec = NonNullable<NonNullable<StatefulSet['spec']>['template']['spec']>;
@@ -237,7 +237,7 @@ export function sidecarOf(container: UserContainer): Container {
 }
 
 /** The variables of OpenBao in a member, without the exceptions from a proxy. */
-export function memberVariables(names: ClusterNames, spec: ClusterSpec, image: string): Variable[] {
+export function memberVariables(names: ClusterNames, spec: ClusterSpec, image: string): ContainerVariable[] {
   const host = `$(POD_NAME).${names.internal}.${names.namespace}.svc`;
   const field = (name: string, fieldPath: string) => ({ name, valueFrom: { fieldRef: { fieldPath } } });
   return [

@@ -4,25 +4,25 @@ import { matches } from '../../kube/apply.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import { isOwnedBy, type Stored } from '../../kube/object.ts';
 import type { BackupStatus } from '../../health/history.ts';
-import { MAX_SKEW } from '../../health/losses.ts';
-import { hasEnded, lossOf } from '../../health/job-failure.ts';
+import { MAX_SKEW_MS } from '../../health/losses.ts';
+import { hasPodEnded, lossOf } from '../../health/job-failure.ts';
 import type { ReadContext } from './context.ts';
-import { JOB_UID, outcomeOf, podOf, type Outcome } from '../../health/job-outcome.ts';
+import { JOB_UID, outcomeOf, podOf, type JobOutcome } from '../../health/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
 import { selectorOf, type Component } from '../../model/names.ts';
 import { readPodRefusal } from './pod-refusals.ts';
 
 /** Milliseconds within which a schedulable pod starts. One that waits longer is not about to read a snapshot. */
-const START = 60_000;
+const START_MS = 60_000;
 
 /** Milliseconds after which Kubernetes has tried to create the pod of a Job. */
-const FIRST_TRY = 15_000;
+const FIRST_TRY_MS = 15_000;
 
 /** A Job with its pod and its outcome. */
 export interface Run {
   readonly job: Stored<Job>;
   readonly pod: Stored<Pod> | undefined;
-  readonly outcome: Outcome | undefined;
+  readonly outcome: JobOutcome | undefined;
 }
 
 /** The Jobs of one component, including those of earlier clusters with this name. */
@@ -56,7 +56,7 @@ export function lostRehearsalPods(ctx: ReadContext): Stored<Pod>[] {
 
 /** Whether a pod opens a backup besides those of rehearsals, as for `recover` and `compare`. */
 export function hasOtherSandbox(ctx: ReadContext): boolean {
-  return podsOfNoRehearsal(ctx).some((pod) => pod.spec?.nodeName !== undefined && !hasEnded(pod));
+  return podsOfNoRehearsal(ctx).some((pod) => pod.spec?.nodeName !== undefined && !hasPodEnded(pod));
 }
 
 function podsOfNoRehearsal(ctx: ReadContext): Stored<Pod>[] {
@@ -88,12 +88,12 @@ export function isActive({ job, outcome }: Run): boolean {
 }
 
 /** Whether the stored status includes a run, so that its Job may be replaced. */
-export function isCounted({ cluster }: ReadContext, { uid }: Pick<Outcome, 'uid'>): boolean {
+export function isCounted({ cluster }: ReadContext, { uid }: Pick<JobOutcome, 'uid'>): boolean {
   return cluster.status?.backup?.countedJobs?.includes(uid) === true;
 }
 
 /** The outcomes of the runs that have ended. */
-export function outcomesOf(runs: readonly Run[]): Outcome[] {
+export function outcomesOf(runs: readonly Run[]): JobOutcome[] {
   return runs.map(({ outcome }) => outcome).filter((outcome) => outcome !== undefined);
 }
 
@@ -122,7 +122,7 @@ export async function readStuck(
  * count: it would be after everything that happens until then.
  */
 export function isPastAndAfter(time: number, since: number, now: Date): boolean {
-  return time > since && time <= now.getTime() + MAX_SKEW;
+  return time > since && time <= now.getTime() + MAX_SKEW_MS;
 }
 
 /** Whether a backup run may have changed the bucket while a Job listed it, or since. */
@@ -158,7 +158,7 @@ export function waitsForRoom(run: Run, now: Date): boolean {
 
 /** Whether Kubernetes has tried to start a run, and something stands in the way. */
 export function isStuck(run: Run, now: Date): boolean {
-  const isLate = now.getTime() - Date.parse(run.job.status?.startTime ?? '') > START;
+  const isLate = now.getTime() - Date.parse(run.job.status?.startTime ?? '') > START_MS;
   // A missing Secret shows only in events.
   return isActive(run) && whyNotStarted(run, now, isLate ? 'late' : undefined) !== undefined;
 }
@@ -167,7 +167,7 @@ function whyNotStarted({ job, pod }: Run, now: Date, otherwise: string | undefin
   if (pod !== undefined)
     return pod.status?.phase === 'Pending' ? (startProblemOf(pod) ?? otherwise) : undefined;
   const begun = job.status?.startTime;
-  return begun === undefined || now.getTime() - new Date(begun).getTime() < FIRST_TRY
+  return begun === undefined || now.getTime() - new Date(begun).getTime() < FIRST_TRY_MS
     ? undefined
     : `Kubernetes has not created its pod. See ${command('describe', { kind: 'job', name: job.metadata.name })}`;
 }
@@ -177,7 +177,7 @@ export function isReading(run: Run, now: Date): boolean {
   if (!isActive(run)) return false;
   const { metadata, status } = run.job;
   const begun = new Date(status?.startTime ?? metadata.creationTimestamp);
-  return run.pod?.status?.phase === 'Running' || now.getTime() - begun.getTime() < START;
+  return run.pod?.status?.phase === 'Running' || now.getTime() - begun.getTime() < START_MS;
 }
 
 /**

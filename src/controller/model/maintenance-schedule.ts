@@ -8,13 +8,13 @@ type Metadata = Stored<OpenBaoCluster>['metadata'];
  * Milliseconds after which a cluster is reconciled and maintained although nothing has changed: certificates expire, and backups become
  * late. Each time takes about eight requests.
  */
-export const RESYNC_INTERVAL = 10 * 60_000;
+export const RESYNC_INTERVAL_MS = 10 * 60_000;
 
 /** Milliseconds after which an entry that is overdue is dropped: its cluster is gone. */
-const KEPT = 50 * 60_000;
+const KEPT_MS = 50 * 60_000;
 
 /** What a maintenance has found out for the status. It may have further fields. */
-export interface MaintenanceResult {
+export interface MaintenanceFindings {
   readonly findings: readonly Finding[];
   /** Members are never removed on an earlier result. */
   readonly mayShrink: false;
@@ -23,7 +23,7 @@ export interface MaintenanceResult {
 /** Remembers when each cluster was maintained, so that not every change of a pod causes a login. */
 export class MaintenanceSchedule {
   readonly #last = new Map<string, { readonly due: number; readonly generation: number }>();
-  readonly #unstored = new Map<string, MaintenanceResult>();
+  readonly #unstored = new Map<string, MaintenanceFindings>();
   /** Clusters, by uid, in which the operator may not revoke its tokens: they expire. */
   readonly expiring = new Set<string>();
   /** Clusters, by uid, in which it may not read its policies. Each attempt leaves a refusal in the audit log. */
@@ -50,18 +50,18 @@ export class MaintenanceSchedule {
   }
 
   /** Records a maintenance, after which the next one is due in `period` milliseconds. */
-  record({ uid, generation }: Metadata, now: Date, period: number, result?: MaintenanceResult): void {
+  record({ uid, generation }: Metadata, now: Date, period: number, result?: MaintenanceFindings): void {
     if (result !== undefined) this.#unstored.set(uid, result);
     this.#last.set(uid, { due: now.getTime() + period, generation });
     for (const [old, { due }] of this.#last) {
-      if (now.getTime() - due <= KEPT) continue;
+      if (now.getTime() - due <= KEPT_MS) continue;
       this.#last.delete(old);
       this.#unstored.delete(old);
     }
   }
 
   /** The result of the last maintenance, if its reconcile has failed before it wrote the status. */
-  unstored({ uid }: Metadata): MaintenanceResult | undefined {
+  unstored({ uid }: Metadata): MaintenanceFindings | undefined {
     return this.#unstored.get(uid);
   }
 

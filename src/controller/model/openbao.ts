@@ -11,7 +11,7 @@ import { addressOf, type ClusterNames } from '../../model/names.ts';
 import type { SecretCache } from './secret-cache.ts';
 
 /** Sends a request to the leader with the operator's token; undefined for an empty response. */
-export type Send = (
+export type SendToLeader = (
   method: string,
   path: string,
   body?: object,
@@ -38,7 +38,7 @@ export interface Replication {
 }
 
 /** An auth method or a secrets engine. */
-export interface Mount {
+export interface ServerMount {
   /** Such as `auth/ldap/` or `secret/`. */
   readonly path: string;
   readonly type: string;
@@ -48,8 +48,8 @@ export interface Mount {
 
 /** What the operator sees of the root namespace. */
 export interface Mounts {
-  readonly methods: readonly Mount[];
-  readonly engines: readonly Mount[];
+  readonly methods: readonly ServerMount[];
+  readonly engines: readonly ServerMount[];
   /** The namespaces in it, whose mounts the operator may not read. */
   readonly namespaces: readonly string[];
   /** Paths that the operator may not read, so that their lists are empty. Earlier releases allowed it only `sys/auth`. */
@@ -67,7 +67,7 @@ export interface Repair {
 /** The OpenBao of one cluster. Unless noted, methods throw a {@link Failure} such as `no-leader` or `login-refused`. */
 export interface OpenBao {
   /** Logs in at the active member, and out again when `work` is done. */
-  withSession<T>(work: (send: Send) => Promise<T>): Promise<T>;
+  withSession<T>(work: (send: SendToLeader) => Promise<T>): Promise<T>;
   /** The state of each member, including those being added or removed. A member's failure is part of its state. */
   readStates(): Promise<ServerState[]>;
   /** Sends a member a real request that needs no login. A failure is part of the result. */
@@ -80,7 +80,7 @@ export interface OpenBao {
    */
   readReplication(lagging: Lagging): Promise<Replication>;
   /** Those of some members that the leader finds unhealthy, and whose own responses do not refute that. */
-  findBehind(send: Send, members: readonly string[]): Promise<string[]>;
+  findBehind(send: SendToLeader, members: readonly string[]): Promise<string[]>;
   /** Reads the auth methods, secrets engines and namespaces from the leader. */
   readMounts(): Promise<Mounts>;
   /** Whether OpenBao was initialized for the operator. Throws if it was, but refuses the login. */
@@ -111,7 +111,7 @@ export interface OpenBao {
    * Like {@link withSession}, with the rights to rotate the root key and the keyring. Data that lacks them gets them first.
    * @throws {Failure} `server-forbidden` if that takes the token of an administrator; the hint has the command
    */
-  withRotationSession<T>(work: (send: Send) => Promise<T>): Promise<T>;
+  withRotationSession<T>(work: (send: SendToLeader) => Promise<T>): Promise<T>;
   /**
    * Makes the recovery login accept only this seal key, resets the operator's roles, and revokes all tokens of both logins, including that
    * of a running restore. It can be repeated. Throws as {@link withRotationSession} does.
@@ -123,7 +123,7 @@ export interface OpenBao {
    */
   createEmergencyToken(user: string, announce: () => Promise<void>): Promise<string>;
   /** Brings the emergency login in line with the spec, and returns its condition. */
-  maintainEmergencyLogin(send: Send): Promise<Finding>;
+  maintainEmergencyLogin(send: SendToLeader): Promise<Finding>;
   /** Addresses and CA of the members, for requests that need no login. */
   access(): Promise<ClusterAccess>;
   /** Waits for OpenBao to finish something by itself. */

@@ -5,7 +5,7 @@ import type { Member } from '../../model/members.ts';
 type Metadata = Stored<OpenBaoCluster>['metadata'];
 
 /** Milliseconds after which an unused entry is dropped. */
-const KEPT = 60 * 60_000;
+const KEPT_MS = 60 * 60_000;
 
 /** Measures for how long the replacement of a cluster's members has made no progress. */
 export class ProgressDeadline {
@@ -28,7 +28,7 @@ export class ProgressDeadline {
     const entry = before?.fingerprint === fingerprint ? before : { fingerprint, since, seen: time };
     entry.seen = time;
     this.#known.set(uid, entry);
-    for (const [old, { seen }] of this.#known) if (time - seen > KEPT) this.#known.delete(old);
+    for (const [old, { seen }] of this.#known) if (time - seen > KEPT_MS) this.#known.delete(old);
     return time - entry.since;
   }
 

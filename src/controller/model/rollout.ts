@@ -5,7 +5,7 @@ import type { Member } from '../../model/members.ts';
 import type { ReadContext } from './context.ts';
 
 /** Milliseconds within which each step of a replacement must finish: more than OpenBao ever needs. */
-export const STEP_TIMEOUT = 5 * 60000;
+export const STEP_TIMEOUT_MS = 5 * 60000;
 
 /** What shows whether members change. */
 export interface Rollout extends RolloutProgress {
@@ -52,7 +52,7 @@ export function isSetUnchanged({ operator, names, sets: { active } }: ReadContex
 /** Whether a change makes progress. A stuck one must not suspend backups: a node may be lost for days. */
 export function isProgressing(rollout: RolloutProgress): boolean {
   const moved = Math.max(startOf(rollout), ...rollout.members.map(({ since }) => since.getTime()));
-  return rollout.now.getTime() - moved <= STEP_TIMEOUT;
+  return rollout.now.getTime() - moved <= STEP_TIMEOUT_MS;
 }
 
 /** When the change has begun: now, if the status does not have it yet. */

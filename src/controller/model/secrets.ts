@@ -3,7 +3,7 @@ import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { servedCaSecretOf } from '../../model/names.ts';
 import type { Rotation } from '../../seal-keys/rotation.ts';
-import { keyIn, previousKeyId, sealKeysOf, type SealKeys } from '../../seal-keys/keys.ts';
+import { sealKeyIn, previousKeyId, sealKeysOf, type SealKeys } from '../../seal-keys/keys.ts';
 import type { ReadContext } from './context.ts';
 
 /** What the other steps need from a cluster's Secrets. */
@@ -61,7 +61,7 @@ export async function readSealSecret({
 /** The static seal key; undefined if it is missing, or the seal has another type. */
 export async function readSealKey(ctx: SecretSource): Promise<Buffer | undefined> {
   const secret = await readSealSecret(ctx);
-  return secret && keyIn(secret);
+  return secret && sealKeyIn(secret);
 }
 
 /** ID of the retired key that members get too; undefined outside of a rotation. */

@@ -16,7 +16,7 @@ export interface KubernetesIdentity extends TokenIssuer {
 }
 
 /** Milliseconds for which a response is cached. Kubernetes publishes a new key some time before it signs with it. */
-const FRESH = 60_000;
+const FRESH_MS = 60_000;
 
 /** Knows how the API server signs tokens, which is the same for all clusters. */
 export class TokenIssuerReader {
@@ -36,7 +36,7 @@ export class TokenIssuerReader {
   async read(namespace: string, signal: AbortSignal): Promise<KubernetesIdentity> {
     const time = this.#now().getTime();
     const last = this.#last;
-    const known = last !== undefined && time - last.time < FRESH ? await last.response : undefined;
+    const known = last !== undefined && time - last.time < FRESH_MS ? await last.response : undefined;
     // A namespace that is being deleted has no CA, and that must not reach the clusters of others.
     if (known?.kubernetesCa) return known;
     const response = readTokenIssuer(this.#client, namespace, signal);

@@ -5,7 +5,7 @@ import { isPartOf } from '../../model/names.ts';
 import type { ReadContext } from './context.ts';
 
 /** Milliseconds after the end of a Job from which a pod that the cache lacks counts as deleted. */
-const LONGEST_LAG = 5 * 60_000;
+const LONGEST_LAG_MS = 5 * 60_000;
 
 /** The pods of a Job that has just ended, if the cache has none. Jobs and pods are watched separately, so its report need not be lost. */
 export async function readUncachedPods(
@@ -14,7 +14,7 @@ export async function readUncachedPods(
 ): Promise<Stored<Pod>[]> {
   const { namespace, uid } = job.metadata;
   const ended = Date.parse(finalConditionOf(job)?.lastTransitionTime ?? '');
-  const hasJustEnded = operator.now().getTime() - ended < LONGEST_LAG;
+  const hasJustEnded = operator.now().getTime() - ended < LONGEST_LAG_MS;
   if (!hasJustEnded || podOf(job, operator.pods.list(namespace)) !== undefined) return [];
   return operator.client.list(Pod, { namespace, labels: `${JOB_UID}=${uid}` }, signal);
 }

@@ -7,7 +7,7 @@ import type { Ref } from '../../kube/object.ts';
 import { adminTokenSecret } from '../../model/administrator.ts';
 import { OWN_AUTH_PATH, SNAPSHOT_POLICY, subjectOf } from '../../model/backup-login.ts';
 import type { ClusterNames } from '../../model/names.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import { findBackupLogin, type WantedLogin } from './backup-login.ts';
 import { firstLoginRequests, type OperatorIdentity } from './operator-login.ts';
 import { privilegeRequests, sendAll } from './privileges.ts';
@@ -46,7 +46,7 @@ const mountsSchema = z.object({ data: z.record(z.string(), z.unknown()) });
  * another name that exists: `auth/jwt` may be that of applications.
  * @param send with the rights of an administrator
  */
-export async function createLogins(send: Send, plan: LoginPlan): Promise<void> {
+export async function createLogins(send: SendToLeader, plan: LoginPlan): Promise<void> {
   const { data: mounts } = mountsSchema.parse(await send('GET', 'sys/auth'));
   const isMounted = ({ path }: SelfInitRequest): boolean => `${path.replace(/^sys\/auth\//, '')}/` in mounts;
   const { operator, sealKey, spec } = plan;
@@ -59,7 +59,11 @@ export async function createLogins(send: Send, plan: LoginPlan): Promise<void> {
 }
 
 /** A role that exists stays in use, unless it is known to fail. A restore may still have to read from it which issuer it had. */
-async function backupRepairs(send: Send, plan: LoginPlan, hasJwt: boolean): Promise<SelfInitRequest[]> {
+async function backupRepairs(
+  send: SendToLeader,
+  plan: LoginPlan,
+  hasJwt: boolean,
+): Promise<SelfInitRequest[]> {
   const { backups, replacesBackupLogin } = plan;
   if (backups === undefined) return [];
   const { authPath = OWN_AUTH_PATH } = backups;

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import { Failure } from '../../base/failure.ts';
 import { ADMIN } from '../../model/administrator.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import { ALL_RIGHTS, FIRST_LOGIN_POLICY } from './operator-login.ts';
 
 const USER_PATH = `auth/${ADMIN.mount}/users/${ADMIN.username}`;
@@ -52,7 +52,7 @@ const mountsSchema = z.object({
 });
 
 /** The accessor of the first administrator's auth method; undefined if the operator has not created one in this data. */
-export async function findAdministrator(send: Send): Promise<string | undefined> {
+export async function findAdministrator(send: SendToLeader): Promise<string | undefined> {
   return mountsSchema.safeParse(await send('GET', 'sys/auth')).data?.data[`${ADMIN.mount}/`].accessor;
 }
 
@@ -63,7 +63,7 @@ export async function findAdministrator(send: Send): Promise<string | undefined>
  * @returns whether that login is still to come
  */
 export async function setUnusedPassword(
-  send: Send,
+  send: SendToLeader,
   accessor: string,
   readPassword: () => Promise<string | undefined>,
 ): Promise<boolean> {
@@ -82,7 +82,7 @@ export async function setUnusedPassword(
   return true;
 }
 
-async function maySetPassword(send: Send): Promise<boolean> {
+async function maySetPassword(send: SendToLeader): Promise<boolean> {
   try {
     return (await send('GET', POLICY_PATH)) !== undefined;
   } catch (error) {

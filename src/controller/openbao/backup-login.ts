@@ -1,10 +1,16 @@
 import type { Finding } from '../../api/condition.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { checkedRole, OWN_AUTH_PATH, SNAPSHOT_PATH } from '../../model/backup-login.ts';
+import { checkedRole, OWN_AUTH_PATH, SNAPSHOT_POLICY_PATH } from '../../model/backup-login.ts';
 import { DEFAULT_BACKUP_ROLE, givenAuthPath, hasDefaultLogins } from '../model/default-logins.ts';
-import type { OpenBaoTarget, Send } from '../model/openbao.ts';
+import type { OpenBaoTarget, SendToLeader } from '../model/openbao.ts';
 import type { TokenIssuer } from '../model/token-issuer.ts';
-import { BACKUP_LOGIN, readBackupRole, roleFinding, type BackupIdentity, type Role } from './backup-role.ts';
+import {
+  BACKUP_LOGIN,
+  readBackupRole,
+  roleFinding,
+  type BackupIdentity,
+  type JwtRole,
+} from './backup-role.ts';
 import { mayAllowReading, type PolicyRead, type PolicyReader } from './policies.ts';
 import { issuerOf, trustsOtherSigner } from './token-issuer-change.ts';
 import { readJwtMethod } from './token-keys.ts';
@@ -33,12 +39,12 @@ export function wantedLogin(
 /** The auth method at which backups log in, and their role there. */
 export interface FoundLogin {
   readonly mount: string;
-  readonly found: Role | undefined;
+  readonly found: JwtRole | undefined;
 }
 
 /** Finds the role of backups: in the operator's own auth method, or else at `auth/jwt`. The data decides, since a restore may bring either. */
 export async function findBackupLogin(
-  send: Send,
+  send: SendToLeader,
   { role, authPath }: Pick<WantedLogin, 'role' | 'authPath'>,
 ): Promise<FoundLogin> {
   const at = async (mount: string) => ({ mount, found: await readBackupRole(send, { mount, role }) });
@@ -55,7 +61,7 @@ export interface CheckedLogin {
 
 /** Checks the issuer, the role and the policy of backups. It reports only what is certain; a Job finds the rest when it logs in. */
 export async function checkBackupLogin(
-  send: Send,
+  send: SendToLeader,
   wanted: WantedLogin,
   tokens: TokenIssuer,
   readPolicy: PolicyReader,
@@ -76,7 +82,11 @@ function failed(reason: Reason<'BackupLogin'>, message: string): Finding {
   return { type: BACKUP_LOGIN, status: 'False', reason, message };
 }
 
-async function issuerProblem(send: Send, mount: string, tokens: TokenIssuer): Promise<string | undefined> {
+async function issuerProblem(
+  send: SendToLeader,
+  mount: string,
+  tokens: TokenIssuer,
+): Promise<string | undefined> {
   // Such a Kubernetes cluster does not publish its issuer either.
   if (tokens.keys.length === 0) return undefined;
   const method = await readJwtMethod(send, mount);
@@ -101,6 +111,6 @@ async function policyProblem(
 /** Why a policy certainly gives no snapshots. */
 function lackOf(name: string, read: PolicyRead): string | undefined {
   if (read === 'missing') return `its policy ${name} does not exist`;
-  if (read === 'unreadable' || mayAllowReading(read.rules, SNAPSHOT_PATH)) return undefined;
-  return `its policy ${name} does not allow reading ${SNAPSHOT_PATH}`;
+  if (read === 'unreadable' || mayAllowReading(read.rules, SNAPSHOT_POLICY_PATH)) return undefined;
+  return `its policy ${name} does not allow reading ${SNAPSHOT_POLICY_PATH}`;
 }

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { Finding } from '../../api/condition.ts';
 import { subjectOf } from '../../model/backup-login.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 
 const names = z.union([z.string().transform((one) => [one]), z.array(z.string())]);
 const roleSchema = z.object({
@@ -14,7 +14,7 @@ const roleSchema = z.object({
   }),
 });
 /** A role of a JWT auth method. */
-export type Role = z.output<typeof roleSchema>['data'];
+export type JwtRole = z.output<typeof roleSchema>['data'];
 
 /** Condition for whether backups can log in to OpenBao. It is one part of what makes them ready. */
 export const BACKUP_LOGIN = 'BackupLogin';
@@ -35,13 +35,16 @@ export interface RolePlace {
 }
 
 /** Reads a role; undefined if it or its auth method is missing. */
-export async function readBackupRole(send: Send, { mount, role }: RolePlace): Promise<Role | undefined> {
+export async function readBackupRole(
+  send: SendToLeader,
+  { mount, role }: RolePlace,
+): Promise<JwtRole | undefined> {
   return roleSchema.safeParse(await send('GET', `auth/${mount}/role/${encodeURIComponent(role)}`)).data?.data;
 }
 
 /** Whether the role that backups log in with exists and takes their tokens. */
 export function roleFinding(
-  found: Role | undefined,
+  found: JwtRole | undefined,
   { mount, role }: RolePlace,
   backups: BackupIdentity,
 ): Finding {
@@ -74,7 +77,7 @@ export function roleFinding(
 }
 
 /** The other identity that a role is bound to; undefined if backups can log in. */
-function otherBinding(role: Role, backups: BackupIdentity): string | undefined {
+function otherBinding(role: JwtRole, backups: BackupIdentity): string | undefined {
   const { bound_subject: subject, bound_claims: claims, bound_claims_type: comparison } = role;
   if (subject && subject !== subjectOf(backups)) return subject;
   if (comparison === 'glob') return undefined;

@@ -5,7 +5,7 @@ import { Failure } from '../../base/failure.ts';
 import type { Secret } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
 import { digestOf } from '../../seal-keys/keys.ts';
-import { CONFIGURATION_FILE, initializeStanza, serverConfiguration } from '../manifests/configuration.ts';
+import { CONFIGURATION_FILE, initializeStanza, memberConfiguration } from '../manifests/configuration.ts';
 import { subjectOf } from '../../model/backup-login.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { DEFAULT_BACKUP_ROLE } from '../model/default-logins.ts';
@@ -56,7 +56,7 @@ export async function bootstrapSecret(
     previousKeyId: await readPreviousKeyId(ctx),
   };
   const configuration = {
-    ...serverConfiguration(names, spec, first),
+    ...memberConfiguration(names, spec, first),
     // Why a request failed is printed before the log, which OpenBao buffers until then, and Kubernetes keeps no more
     // than the last 2 KiB of both.
     log_level: 'error',

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { CannedResponse } from '../../openbao/testing/replay-server.ts';
 import { recordings } from '../../openbao/testing/recordings.ts';
 import { contextOf } from '../model/context.ts';
-import type { OpenBao, Send } from '../model/openbao.ts';
+import type { OpenBao, SendToLeader } from '../model/openbao.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 import type { Origin } from '../testing/origin.ts';
 import { OPERATOR_ROLE, rolePath } from './operator-login.ts';
@@ -152,7 +152,7 @@ describe.each(recordings())('with the responses of OpenBao %s', (_version, recor
 
   test('the fake gives servers of Raft in the same form, and refuses votes with the same message', async () => {
     const { kube, openbao } = serving();
-    const ask = (send: Send) => send('GET', 'sys/storage/raft/configuration');
+    const ask = (send: SendToLeader) => send('GET', 'sys/storage/raft/configuration');
     const response = (await openbao.withSession(ask)) as { data: { config: { servers: object[] } } };
     const { body } = recording.responses.active?.['GET sys/storage/raft/configuration'] ?? {};
     const there = (body as typeof response).data.config;
@@ -160,7 +160,7 @@ describe.each(recordings())('with the responses of OpenBao %s', (_version, recor
     expect(Object.keys(there.servers[0] ?? {})).toEqual(
       expect.arrayContaining(Object.keys(response.data.config.servers[0] ?? {})),
     );
-    const promote = (send: Send) => send('POST', 'sys/storage/raft/promote', { server_id: 'bao-1' });
+    const promote = (send: SendToLeader) => send('POST', 'sys/storage/raft/promote', { server_id: 'bao-1' });
     const refused = recording.responses.active?.['POST sys/storage/raft/promote']?.body;
     await expect(openbao.withSession(promote)).rejects.toThrow('server is not a non-voter');
     expect(JSON.stringify(refused)).toContain('server is not a non-voter');

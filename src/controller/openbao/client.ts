@@ -17,7 +17,7 @@ import {
   type OpenBaoTarget,
   type Repair,
   type Replication,
-  type Send,
+  type SendToLeader,
   stateOfMember,
 } from '../model/openbao.ts';
 import type { Operator } from '../model/operator.ts';
@@ -29,7 +29,7 @@ import { ClusterLogins, isLockedOut } from './logins.ts';
 import { readMounts } from './mounts.ts';
 import { adoptingRequests, identityOf, OPERATOR_ROLE, RESTORE_ROLE } from './operator-login.ts';
 import { withPrivilege } from './privileged-sessions.ts';
-import { ROTATION, sendAll } from './privileges.ts';
+import { ROTATION_PRIVILEGE, sendAll } from './privileges.ts';
 import { readPeers } from './raft.ts';
 import { renewRecoveryLogin } from './renew-recovery.ts';
 
@@ -47,7 +47,7 @@ export class OpenBaoClient implements OpenBao {
     this.#logins = new ClusterLogins(operator, target, standIn);
   }
 
-  withSession<T>(work: (send: Send) => Promise<T>): Promise<T> {
+  withSession<T>(work: (send: SendToLeader) => Promise<T>): Promise<T> {
     return this.#logins.asRole(OPERATOR_ROLE, work);
   }
 
@@ -86,7 +86,7 @@ export class OpenBaoClient implements OpenBao {
     }
   }
 
-  async findBehind(send: Send, members: readonly string[]): Promise<string[]> {
+  async findBehind(send: SendToLeader, members: readonly string[]): Promise<string[]> {
     const healthy = members.length < 2 ? members : await readHealthy(send);
     const suspects = members.filter((member) => !healthy.includes(member));
     if (suspects.length === 0) return [];
@@ -166,8 +166,8 @@ export class OpenBaoClient implements OpenBao {
     });
   }
 
-  withRotationSession<T>(work: (send: Send) => Promise<T>): Promise<T> {
-    return withPrivilege(this.#logins, ROTATION, work);
+  withRotationSession<T>(work: (send: SendToLeader) => Promise<T>): Promise<T> {
+    return withPrivilege(this.#logins, ROTATION_PRIVILEGE, work);
   }
 
   renewRecoveryLogin(sealKey: Buffer): Promise<void> {
@@ -178,7 +178,7 @@ export class OpenBaoClient implements OpenBao {
     return createEmergencyToken(this.#logins, user, announce);
   }
 
-  maintainEmergencyLogin(send: Send): Promise<Finding> {
+  maintainEmergencyLogin(send: SendToLeader): Promise<Finding> {
     return maintainEmergencyLogin(this.#logins, send, async () => {
       const since = tokenWantedSince(this.#target.cluster);
       return since !== undefined && this.#logins.hasAdminToken(since);
@@ -210,7 +210,7 @@ const autopilotSchema = z.object({
 });
 
 /** Members that autopilot reports as healthy. */
-async function readHealthy(send: Send): Promise<string[]> {
+async function readHealthy(send: SendToLeader): Promise<string[]> {
   const response = autopilotSchema.safeParse(await send('GET', 'sys/storage/raft/autopilot/state'));
   return Object.entries(response.data?.data.servers ?? {})
     .filter(([, { healthy }]) => healthy)

@@ -4,7 +4,7 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { Finding } from '../../api/condition.ts';
 import { asFailure, Failure, sentence, withoutStop } from '../../base/failure.ts';
 import { EMERGENCY_LOGIN, EMERGENCY_MINUTES } from '../../model/emergency-login.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import { adminTokenHint } from './admin-token.ts';
 import { FIRST_LOGIN_POLICY, OPERATOR_MOUNT, OPERATOR_ROLE, rolePath } from './operator-login.ts';
 import {
@@ -32,7 +32,7 @@ export async function createEmergencyToken(
   user: string,
   announce: () => Promise<void>,
 ): Promise<string> {
-  const create = async (send: Send): Promise<string> => {
+  const create = async (send: SendToLeader): Promise<string> => {
     await announce();
     const life = `${EMERGENCY_MINUTES}m`;
     // An orphan, since the operator revokes its own token right away.
@@ -86,12 +86,12 @@ const roleSchema = z.object({
 
 type Role = z.output<typeof roleSchema>['data'];
 
-async function readRole(send: Send, role: string): Promise<Role | undefined> {
+async function readRole(send: SendToLeader, role: string): Promise<Role | undefined> {
   return roleSchema.safeParse(await send('GET', rolePath(role))).data?.data;
 }
 
 /** The operator's role of earlier releases may not, and has one policy less. Trying would leave a refusal in the audit log each time. */
-async function mayReadPolicy(send: Send): Promise<boolean> {
+async function mayReadPolicy(send: SendToLeader): Promise<boolean> {
   return (await readRole(send, OPERATOR_ROLE))?.token_policies?.includes(FIRST_LOGIN_POLICY) === true;
 }
 
@@ -103,7 +103,7 @@ async function mayReadPolicy(send: Send): Promise<boolean> {
  */
 export async function maintainEmergencyLogin(
   logins: Logins,
-  send: Send,
+  send: SendToLeader,
   isTokenGiven: () => Promise<boolean>,
 ): Promise<Finding> {
   const role = await readRole(send, EMERGENCY.role);
@@ -125,7 +125,7 @@ interface Gap {
 /** The change may be intended, so only the token of an administrator undoes it. */
 const MAY_FAIL: Gap = { status: 'Unknown', problem: `The emergency login may not work: ${CHANGED}` };
 
-async function isEdited(send: Send, policy: PolicyState): Promise<boolean> {
+async function isEdited(send: SendToLeader, policy: PolicyState): Promise<boolean> {
   return policy === 'granted' && (await isPolicyChanged(send, EMERGENCY));
 }
 

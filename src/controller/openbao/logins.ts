@@ -9,7 +9,7 @@ import { withLeader } from '../../openbao/leader.ts';
 import { login, type Session } from '../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode, StandIn } from '../../openbao/node.ts';
 import { readExternalAccess } from '../model/external-access.ts';
-import type { OpenBaoTarget, Send } from '../model/openbao.ts';
+import type { OpenBaoTarget, SendToLeader } from '../model/openbao.ts';
 import type { Operator } from '../model/operator.ts';
 import { readCa, readSealKey } from '../model/secrets.ts';
 import { aboutAdminToken, adminTokenHint, adminTokenRef } from './admin-token.ts';
@@ -27,9 +27,9 @@ import {
 import { REFUSALS, type Logins } from './privileged-sessions.ts';
 
 /** Milliseconds for each request. A cluster that takes longer is tried again later. */
-const REQUEST_TIMEOUT = 10_000;
+const REQUEST_TIMEOUT_MS = 10_000;
 /** Milliseconds for a whole session. Other clusters wait for their turn meanwhile. */
-const SESSION_TIMEOUT = 120_000;
+const SESSION_TIMEOUT_MS = 120_000;
 /** Lifetime of the login token in seconds: the minimum that Kubernetes allows. */
 const TOKEN_LIFE = 600;
 
@@ -64,7 +64,7 @@ export class ClusterLogins implements Logins {
     const ca = await readCa(this.#target);
     return {
       addresses,
-      timeout: REQUEST_TIMEOUT,
+      timeout: REQUEST_TIMEOUT_MS,
       ...(await readExternalAccess(this.#target)),
       ...(ca !== undefined && { ca }),
       ...(this.#standIn && { standIn: this.#standIn }),
@@ -72,9 +72,9 @@ export class ClusterLogins implements Logins {
   }
 
   /** Logs in at the leader, and out again when `work` is done. */
-  async asRole<T>(role: string, work: (send: Send) => Promise<T>): Promise<T> {
+  async asRole<T>(role: string, work: (send: SendToLeader) => Promise<T>): Promise<T> {
     const { names, signal: stopped } = this.#target;
-    const end = AbortSignal.timeout(SESSION_TIMEOUT);
+    const end = AbortSignal.timeout(SESSION_TIMEOUT_MS);
     const signal = AbortSignal.any([stopped, end]);
     try {
       return await this.atLeader(async (leader) => {
@@ -100,7 +100,7 @@ export class ClusterLogins implements Logins {
    * Revokes the operator's token when its work is done. In clusters of earlier releases, its policy does not allow that, and it may not
    * change policies: there the token expires after ten minutes, and the audit log is spared a refusal for each of them.
    */
-  async #revoke(send: Send): Promise<void> {
+  async #revoke(send: SendToLeader): Promise<void> {
     const { uid } = this.#target.cluster.metadata;
     const { expiring } = this.#operator.maintenanceSchedule;
     if (expiring.has(uid)) return;
@@ -136,7 +136,7 @@ export class ClusterLogins implements Logins {
   }
 
   /** @param sealKeys default: all in the Secret. During a rotation and after a restore, the data may accept an older one */
-  async asRecovery<T>(work: (send: Send) => Promise<T>, sealKeys?: readonly Buffer[]): Promise<T> {
+  async asRecovery<T>(work: (send: SendToLeader) => Promise<T>, sealKeys?: readonly Buffer[]): Promise<T> {
     const keys = sealKeys ?? (await this.#sealKeys());
     return this.atLeader(async (leader) => {
       const session = await this.#logInBySealKey(leader, keys);
@@ -144,7 +144,7 @@ export class ClusterLogins implements Logins {
     });
   }
 
-  async asAdministrator(work: (send: Send) => Promise<void>): Promise<boolean> {
+  async asAdministrator(work: (send: SendToLeader) => Promise<void>): Promise<boolean> {
     const { client } = this.#operator;
     const { names, signal } = this.#target;
     const secret = await client.get(Secret, adminTokenRef(names), signal);
@@ -193,7 +193,7 @@ export class ClusterLogins implements Logins {
   }
 }
 
-function sendWith(leader: OpenBaoNode, token: string, signal: AbortSignal): Send {
+function sendWith(leader: OpenBaoNode, token: string, signal: AbortSignal): SendToLeader {
   return (method, path, body, query) =>
     leader.request(method, path, { token, signal, query, ...(body && { body }) });
 }

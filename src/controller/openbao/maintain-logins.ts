@@ -3,8 +3,8 @@ import { sentence, withoutStop } from '../../base/failure.ts';
 import { uncountedOutcomes } from '../../health/history.ts';
 import { outcomesOf, runsOf } from '../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
-import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
-import type { Send } from '../model/openbao.ts';
+import { RESYNC_INTERVAL_MS } from '../model/maintenance-schedule.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import type { TokenIssuer } from '../model/token-issuer.ts';
 import { checkBackupLogin, wantedLogin, type CheckedLogin } from './backup-login.ts';
 import { BACKUP_LOGIN } from './backup-role.ts';
@@ -34,7 +34,7 @@ interface MaintainedLogins extends Pick<CheckedLogins, 'backupLogin'> {
 }
 
 /** Keeps the keys of logins current, checks the logins, and repairs them if an administrator has given a token. */
-export async function maintainLogins(ctx: ClusterContext, send: Send): Promise<MaintainedLogins> {
+export async function maintainLogins(ctx: ClusterContext, send: SendToLeader): Promise<MaintainedLogins> {
   const { operator, cluster, names, signal } = ctx;
   const tokens = await operator.tokenIssuer.read(names.namespace, signal);
   await updateOwnLogin(send, identityOf(ctx, tokens), operator.now());
@@ -58,7 +58,11 @@ export async function maintainLogins(ctx: ClusterContext, send: Send): Promise<M
   return { logins, backupLogin, tokenKeys: tokens.keys.map(fingerprint) };
 }
 
-async function checkLogins(ctx: ClusterContext, send: Send, tokens: TokenIssuer): Promise<CheckedLogins> {
+async function checkLogins(
+  ctx: ClusterContext,
+  send: SendToLeader,
+  tokens: TokenIssuer,
+): Promise<CheckedLogins> {
   const { operator, spec } = ctx;
   const read = policyReader(ctx, send);
   const { missing, isComplete } = await findGaps(send, read, spec);
@@ -72,7 +76,7 @@ async function checkLogins(ctx: ClusterContext, send: Send, tokens: TokenIssuer)
 }
 
 /** Asks only for what the operator may read. In data of earlier releases that is less, which one refusal shows. */
-function policyReader({ operator, cluster }: ClusterContext, send: Send): PolicyReader {
+function policyReader({ operator, cluster }: ClusterContext, send: SendToLeader): PolicyReader {
   const [{ hidingPolicies }, { uid }] = [operator.maintenanceSchedule, cluster.metadata];
   return async (name) => {
     if (!isReadablePolicy(name) || hidingPolicies.has(uid)) return 'unreadable';
@@ -111,14 +115,14 @@ async function repair(ctx: ClusterContext, check: () => Promise<CheckedLogins>):
 }
 
 /** Milliseconds for which a fault can go unnoticed: until the next maintenance, which may be late. */
-const UNNOTICED = 1.5 * RESYNC_INTERVAL;
+const UNNOTICED_MS = 1.5 * RESYNC_INTERVAL_MS;
 
 /** Since when the token of an administrator can have been given for a repair. */
 export function repairWantedSince({ operator, cluster }: ReadContext): Date {
   const noticed = (cluster.status?.conditions ?? [])
     .filter(({ type, status }) => [OPERATOR_ACCESS, BACKUP_LOGIN].includes(type) && status === 'False')
     .map(({ lastTransitionTime }) => Date.parse(lastTransitionTime));
-  return new Date(Math.min(operator.now().getTime(), ...noticed) - UNNOTICED);
+  return new Date(Math.min(operator.now().getTime(), ...noticed) - UNNOTICED_MS);
 }
 
 /** Whether OpenBao refuses the Jobs that try the login of backups. */

@@ -2,7 +2,7 @@ import type { Finding } from '../../api/condition.ts';
 import { Failure } from '../../base/failure.ts';
 import { healthSchema } from '../../openbao/node.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
+import { RESYNC_INTERVAL_MS } from '../model/maintenance-schedule.ts';
 import { memberNames } from '../../model/names.ts';
 import type { CheckedLogin } from './backup-login.ts';
 import { EMERGENCY_LOGIN } from '../../model/emergency-login.ts';
@@ -11,10 +11,10 @@ import { accessFinding } from './operator-access.ts';
 import { REFUSALS } from './privileged-sessions.ts';
 import { behindFinding, giveVotes, joinedFinding, readPeers, removePeers } from './raft.ts';
 import { askToStepDown } from './step-down.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 
 /** Milliseconds between two sessions while the operator or backups cannot log in: that may be fixed at any time, without an event. */
-const LOGIN_RETRY_INTERVAL = 10_000;
+const LOGIN_RETRY_INTERVAL_MS = 10_000;
 /** The same while a new member waits for its vote. */
 const VOTE_POLL_INTERVAL = 4_000;
 /** The same while members are about to leave. */
@@ -47,7 +47,7 @@ interface MaintenanceInput {
   /** Whether surplus members are taken out of the Raft cluster. */
   readonly shrinks: boolean;
   /** Keeps the password of the first administrator usable, and returns {@link Maintenance.awaitsFirstLogin}. */
-  readonly keepAdministrator?: (send: Send) => Promise<boolean>;
+  readonly keepAdministrator?: (send: SendToLeader) => Promise<boolean>;
 }
 
 /**
@@ -59,7 +59,7 @@ export async function maintainRaft(ctx: ClusterContext, input: MaintenanceInput)
   const now = operator.now();
   if (hasRefusedRun(ctx)) operator.maintenanceSchedule.advance(cluster.metadata, now, 0);
   // The token of an administrator may come at any time.
-  if (isJobRefused(ctx)) operator.maintenanceSchedule.advance(cluster.metadata, now, LOGIN_RETRY_INTERVAL);
+  if (isJobRefused(ctx)) operator.maintenanceSchedule.advance(cluster.metadata, now, LOGIN_RETRY_INTERVAL_MS);
   const wait = operator.maintenanceSchedule.dueIn(cluster.metadata, now);
   if (!input.shrinks && wait > 0)
     return { ...NOTHING_DUE, ...operator.maintenanceSchedule.unstored(cluster.metadata), requeueAfter: wait };
@@ -84,7 +84,7 @@ export async function maintainRaft(ctx: ClusterContext, input: MaintenanceInput)
 function intervalAfter({ findings }: Maintenance): number {
   if (findings.some(({ reason }) => reason === 'AwaitingVote')) return VOTE_POLL_INTERVAL;
   const isWell = findings.every(({ type, status }) => status === 'True' || type === EMERGENCY_LOGIN);
-  return isWell ? RESYNC_INTERVAL : LOGIN_RETRY_INTERVAL;
+  return isWell ? RESYNC_INTERVAL_MS : LOGIN_RETRY_INTERVAL_MS;
 }
 
 function lockedOut(error: unknown): Maintenance {
@@ -103,7 +103,7 @@ const TRANSIENT: ReadonlySet<string> = new Set([
 
 async function maintain(
   ctx: ClusterContext,
-  send: Send,
+  send: SendToLeader,
   { ready, shrinks, keepAdministrator }: MaintenanceInput,
 ): Promise<Maintenance> {
   const { names, spec, openbao } = ctx;
@@ -161,7 +161,7 @@ export function waitingFinding(message: string): Finding {
 }
 
 /** OpenBao's own id of the cluster: it goes with the data, also into backups. */
-export async function readClusterId(send: Send): Promise<string | undefined> {
+export async function readClusterId(send: SendToLeader): Promise<string | undefined> {
   // A leader that has just stepped down would respond with an error otherwise.
   const health = await send('GET', 'sys/health', undefined, { standbyok: 'true' });
   return healthSchema.safeParse(health).data?.clusterId;

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { Failure } from '../../base/failure.ts';
-import type { Mount, Mounts, Send } from '../model/openbao.ts';
+import type { ServerMount, Mounts, SendToLeader } from '../model/openbao.ts';
 
 const tableSchema = z.object({
   data: z.record(
@@ -20,7 +20,7 @@ const namespacesSchema = z.object({ data: z.object({ keys: z.array(z.string()) }
  * `+/sys/auth` would also open secrets of that name.
  * @throws {Failure} for any failure but a missing right
  */
-export async function readMounts(send: Send): Promise<Mounts> {
+export async function readMounts(send: SendToLeader): Promise<Mounts> {
   const forbidden: string[] = [];
   const read = async <T>(path: string, schema: z.ZodType<T>, query?: { list: 'true' }) => {
     try {
@@ -39,7 +39,7 @@ export async function readMounts(send: Send): Promise<Mounts> {
   return { methods, engines, namespaces, forbidden };
 }
 
-function mountsOf(table: z.output<typeof tableSchema> | undefined, prefix: string): Mount[] {
+function mountsOf(table: z.output<typeof tableSchema> | undefined, prefix: string): ServerMount[] {
   return Object.entries(table?.data ?? {}).map(([path, mount]) => ({
     path: prefix + path,
     type: mount.type,

@@ -1,5 +1,5 @@
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import {
   RECOVERY_MOUNT,
   RECOVERY_ROLE,
@@ -8,10 +8,10 @@ import {
   rolePath,
 } from './operator-login.ts';
 import type { PolicyReader } from './policies.ts';
-import { ROTATION } from './privileges.ts';
+import { ROTATION_PRIVILEGE } from './privileges.ts';
 
 /** What OpenBao lacks of the operator's roles and policies. */
-export interface Gaps {
+export interface MissingOwnObjects {
   /** Such as `the policy openbao-operator-restore`. */
   readonly missing: readonly string[];
   /** False too where that is no fault: the recovery login may be disabled on purpose, and earlier releases gave the operator fewer rights. */
@@ -20,10 +20,10 @@ export interface Gaps {
 
 /** Looks for the roles and policies that the operator does not use every day. The emergency login has its own condition. */
 export async function findGaps(
-  send: Send,
+  send: SendToLeader,
   readPolicy: PolicyReader,
   { unseal }: Pick<ClusterSpec, 'unseal'>,
-): Promise<Gaps> {
+): Promise<MissingOwnObjects> {
   const exists = async (path: string): Promise<boolean> => (await send('GET', path)) !== undefined;
   const isStatic = unseal.type === 'static';
   const logins = [
@@ -35,7 +35,7 @@ export async function findGaps(
             isRequired: await exists(`auth/${RECOVERY_MOUNT}/config`),
           },
           // The operator obtains this privilege when a rotation needs it.
-          { role: rolePath(ROTATION.role), policy: ROTATION.policy, isRequired: false },
+          { role: rolePath(ROTATION_PRIVILEGE.role), policy: ROTATION_PRIVILEGE.policy, isRequired: false },
         ]
       : []),
   ];

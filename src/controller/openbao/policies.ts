@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { Failure } from '../../base/failure.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 
 /** The text of a policy, or why there is none. */
 export type PolicyRead = { readonly rules: string } | 'missing' | 'unreadable';
@@ -11,7 +11,7 @@ export type PolicyReader = (name: string) => Promise<PolicyRead>;
 const policySchema = z.object({ data: z.object({ policy: z.string() }) });
 
 /** Reads a policy. A token whose only policy is missing finds it `unreadable`. */
-export async function readPolicy(send: Send, name: string): Promise<PolicyRead> {
+export async function readPolicy(send: SendToLeader, name: string): Promise<PolicyRead> {
   try {
     const response = await send('GET', `sys/policies/acl/${encodeURIComponent(name)}`);
     const rules = policySchema.safeParse(response).data?.data.policy;

@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import { Secret } from '../../kube/kinds.ts';
 import { keyringTerm, rootKeyIn } from '../../simulation/openbao/seal.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import type { OperatorFixture } from '../testing/operator-fixture.ts';
 import { acceptsSealKey, giveAdminToken, rolesOf, withLogins } from './testing/with-logins.ts';
 
-const rotate = async (send: Send): Promise<void> => {
+const rotate = async (send: SendToLeader): Promise<void> => {
   await send('POST', 'sys/rotate/root');
   await send('POST', 'sys/rotate/keyring');
 };

@@ -3,7 +3,7 @@ import { Failure } from '../../base/failure.ts';
 import { ADMIN } from '../../model/administrator.ts';
 import type { ClusterNames } from '../../model/names.ts';
 import { contentOf } from '../manifests/configuration.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import { adminTokenHint } from './admin-token.ts';
 import { canaryRequest, rolePath, roleRequest, type OperatorIdentity } from './operator-login.ts';
 import {
@@ -18,7 +18,7 @@ import {
   type Privilege,
 } from './privileges.ts';
 
-type Work<T> = (send: Send) => Promise<T>;
+type Work<T> = (send: SendToLeader) => Promise<T>;
 
 /** The ways in which the operator can log in to one cluster. Each logs out when `work` is done. */
 export interface Logins {
@@ -62,7 +62,7 @@ export async function grantByAdministrator(logins: Logins, privilege: Privilege)
  * @returns false if the operator has no way to
  */
 export async function switchOffEmergency(logins: Logins): Promise<boolean> {
-  const remove = async (send: Send): Promise<boolean> => {
+  const remove = async (send: SendToLeader): Promise<boolean> => {
     if ((await readPolicyState(send, EMERGENCY)) !== 'off')
       await sendAll(send, [policyRequest(EMERGENCY_OFF)]);
     await send('DELETE', rolePath(EMERGENCY.role));
@@ -110,9 +110,9 @@ async function grantByRecovery(
  */
 async function borrow(logins: Logins, policies: readonly string[], work: Work<boolean>): Promise<boolean> {
   const identity = await logins.identity();
-  const lend = (send: Send, lent: readonly string[]): Promise<void> =>
+  const lend = (send: SendToLeader, lent: readonly string[]): Promise<void> =>
     sendAll(send, [roleRequest(identity, UPGRADE_ROLE, { policies: lent, life: '2m' })]);
-  const tryEach = async (recovery: Send): Promise<boolean> => {
+  const tryEach = async (recovery: SendToLeader): Promise<boolean> => {
     await sendAll(recovery, [canaryRequest(identity, logins.now())]);
     for (const policy of policies) {
       // The default policy lets the token revoke itself.

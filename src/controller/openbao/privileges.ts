@@ -2,7 +2,7 @@ import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { EMERGENCY_POLICY } from '../../model/emergency-login.ts';
 import { contentOf } from '../manifests/configuration.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import {
   ALL_RIGHTS,
   OPERATOR_MOUNT,
@@ -30,7 +30,7 @@ export const UPGRADE_ROLE = 'upgrade';
 const ROTATION_POLICY = `${OPERATOR_MOUNT}-rotation`;
 
 /** Rotates the keys below the static seal key, and closes the login that the old key gave. */
-export const ROTATION: Privilege = {
+export const ROTATION_PRIVILEGE: Privilege = {
   role: 'rotation',
   policy: ROTATION_POLICY,
   purpose: 'rotating the seal key',
@@ -96,13 +96,13 @@ export function privilegeRequests(
   { unseal, emergencyLogin }: Pick<ClusterSpec, 'unseal' | 'emergencyLogin'>,
 ): SelfInitRequest[] {
   return [
-    ...(unseal.type === 'static' ? grantRequests(identity, ROTATION) : []),
+    ...(unseal.type === 'static' ? grantRequests(identity, ROTATION_PRIVILEGE) : []),
     ...(emergencyLogin === false ? [policyRequest(EMERGENCY_OFF)] : grantRequests(identity, EMERGENCY)),
   ];
 }
 
 /** Sends requests in order. */
-export async function sendAll(send: Send, requests: readonly SelfInitRequest[]): Promise<void> {
+export async function sendAll(send: SendToLeader, requests: readonly SelfInitRequest[]): Promise<void> {
   for (const request of requests) await send('POST', request.path, contentOf(request));
 }
 
@@ -110,14 +110,14 @@ export async function sendAll(send: Send, requests: readonly SelfInitRequest[]):
 export type PolicyState = 'granted' | 'off' | 'missing' | 'unreadable';
 
 /** Reads the policy of a privilege. */
-export async function readPolicyState(send: Send, { policy }: Privilege): Promise<PolicyState> {
+export async function readPolicyState(send: SendToLeader, { policy }: Privilege): Promise<PolicyState> {
   const read = await readPolicy(send, policy);
   if (typeof read === 'string') return read;
   return read.rules.startsWith(OFF_MARK) ? 'off' : 'granted';
 }
 
 /** Whether the policy of a privilege has other rules than the operator gave it. */
-export async function isPolicyChanged(send: Send, privilege: Privilege): Promise<boolean> {
+export async function isPolicyChanged(send: SendToLeader, privilege: Privilege): Promise<boolean> {
   const read = await readPolicy(send, privilege.policy);
   return typeof read === 'string' || read.rules.trim() !== privilege.rules;
 }

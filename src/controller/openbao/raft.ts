@@ -5,7 +5,7 @@ import { command } from '../../advice/actions.ts';
 import { Failure } from '../../base/failure.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import { memberNames, RAFT_PORT, type ClusterNames } from '../../model/names.ts';
-import type { Peer, Send } from '../model/openbao.ts';
+import type { Peer, SendToLeader } from '../model/openbao.ts';
 
 const configurationSchema = z.object({
   data: z.object({
@@ -23,7 +23,7 @@ const configurationSchema = z.object({
 });
 
 /** All servers of the Raft cluster. */
-export async function readPeers(send: Send): Promise<Peer[]> {
+export async function readPeers(send: SendToLeader): Promise<Peer[]> {
   return configurationSchema.parse(await send('GET', 'sys/storage/raft/configuration')).data.config.servers;
 }
 
@@ -35,7 +35,7 @@ export type StepDown = (leader: string) => Promise<void>;
  * member has left, and a restore brings the list back.
  */
 export async function giveVotes(
-  send: Send,
+  send: SendToLeader,
   members: readonly string[],
   peers: readonly Peer[],
 ): Promise<void> {
@@ -96,7 +96,7 @@ export function behindFinding(behind: readonly string[]): Finding | undefined {
  * Milliseconds in which a peer that was taken out can come back: OpenBao's autopilot looks every 2 s who is there, and then
  * gives a vote to one that joined lately, though it may have left meanwhile.
  */
-const AUTOPILOT = 5_000;
+const AUTOPILOT_MS = 5_000;
 
 /**
  * Takes members beyond the first `replicas` out of the Raft cluster, which has to be done before their pods go: a peer
@@ -106,7 +106,7 @@ const AUTOPILOT = 5_000;
  * @returns what has to come first; undefined when none of them is a peer any more
  */
 export async function removePeers(
-  send: Send,
+  send: SendToLeader,
   names: ClusterNames,
   replicas: number,
   { wait, stepDown }: { readonly wait: (milliseconds: number) => Promise<void>; readonly stepDown: StepDown },
@@ -125,7 +125,7 @@ export async function removePeers(
     await stepDown(leader.node_id);
     return `${leader.node_id} to step down as leader`;
   }
-  await wait(AUTOPILOT);
+  await wait(AUTOPILOT_MS);
   const back = (await readPeers(send)).find(isLeaving);
   return back && `${back.node_id} to leave the Raft cluster`;
 }
@@ -190,8 +190,8 @@ export function stepToLeave(
 }
 
 /** Takes a step if there is one, and describes it. What autopilot does with it takes some seconds. */
-export async function takeStep(
-  send: Send,
+export async function performRaftStep(
+  send: SendToLeader,
   next: (peers: readonly Peer[]) => RaftStep | undefined,
   stepDown: StepDown,
 ): Promise<string | undefined> {

@@ -7,7 +7,7 @@ import { readBackupRole, roleFinding } from './backup-role.ts';
 import { readClusterId } from './maintenance.ts';
 import { OPERATOR_MOUNT, OPERATOR_ROLE } from './operator-login.ts';
 import { giveVotes, readPeers } from './raft.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import { updateTokenKeys } from './token-keys.ts';
 
 const signal = AbortSignal.timeout(300_000);
@@ -22,7 +22,7 @@ describe.each(recordings())('OpenBao %s', (_version, recording) => {
   /** Lets `work` ask a server in these situations with the rights of the operator. */
   async function at<T>(
     situations: string[],
-    work: (send: Send, node: OpenBaoNode) => Promise<T>,
+    work: (send: SendToLeader, node: OpenBaoNode) => Promise<T>,
   ): Promise<T> {
     await using server = await replay(recording, ...situations);
     const node = new OpenBaoNode({ timeout: 5_000 }, server.address);
@@ -61,7 +61,7 @@ describe.each(recordings())('OpenBao %s', (_version, recording) => {
     const issuer = { issuer: 'https://kubernetes.default.svc', keys: [key] };
     const written: unknown[] = [];
     const changed = await at(['active'], (send) => {
-      const readOnly: Send = (method, path, body) =>
+      const readOnly: SendToLeader = (method, path, body) =>
         method === 'GET' ? send(method, path) : Promise.resolve(void written.push(path, body));
       return updateTokenKeys(readOnly, issuer, []);
     });

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import { recoveryKey } from '../../seal-keys/recovery-key.ts';
 import {
   canaryRequest,
@@ -12,7 +12,7 @@ import {
   rolePath,
 } from './operator-login.ts';
 import { withPrivilege, type Logins } from './privileged-sessions.ts';
-import { EMERGENCY, privilegeRole, ROTATION, sendAll } from './privileges.ts';
+import { EMERGENCY, privilegeRole, ROTATION_PRIVILEGE, sendAll } from './privileges.ts';
 
 const mountsSchema = z.object({ data: z.record(z.string(), z.unknown()) });
 const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
@@ -34,7 +34,7 @@ const DEFAULT_FIELDS = {
  */
 export async function renewRecoveryLogin(logins: Logins, sealKey: Buffer): Promise<void> {
   const identity = await logins.identity();
-  await withPrivilege(logins, ROTATION, async (send) => {
+  await withPrivilege(logins, ROTATION_PRIVILEGE, async (send) => {
     // A login that an administrator has disabled stays so.
     if (`${RECOVERY_MOUNT}/` in mountsSchema.parse(await send('GET', 'sys/auth')).data) {
       await sendAll(send, [recoveryConfig(recoveryKey(sealKey))]);
@@ -46,7 +46,9 @@ export async function renewRecoveryLogin(logins: Logins, sealKey: Buffer): Promi
     const own = [
       operatorRole(identity),
       restoreRole(identity),
-      ...[ROTATION, ...(hasEmergency ? [EMERGENCY] : [])].map((one) => privilegeRole(identity, one)),
+      ...[ROTATION_PRIVILEGE, ...(hasEmergency ? [EMERGENCY] : [])].map((one) =>
+        privilegeRole(identity, one),
+      ),
     ];
     await sendAll(send, [canaryRequest(identity, logins.now()), ...own.map(withDefaultFields)]);
     const foreign = roles.filter((role) => own.every(({ path }) => path !== rolePath(role)));
@@ -60,6 +62,6 @@ function withDefaultFields(role: SelfInitRequest): SelfInitRequest {
   return { ...role, data: { ...DEFAULT_FIELDS, ...role.data } };
 }
 
-async function revokeTokens(send: Send, mount: string): Promise<void> {
+async function revokeTokens(send: SendToLeader, mount: string): Promise<void> {
   await send('POST', `sys/leases/revoke-prefix/auth/${mount}/login`, { sync: true });
 }

@@ -1,7 +1,7 @@
 /** The data says which OpenBaoCluster has initialized it. Nothing else shows that a volume was empty: its name does not. */
 import * as z from 'zod';
 import type { KubeObject, Stored } from '../../kube/object.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 
 const mountsSchema = z.object({
   data: z.record(z.string(), z.object({ description: z.string().optional() })),
@@ -13,7 +13,7 @@ export function setUpMark({ metadata }: Stored<KubeObject>): string {
 }
 
 /** Whether the data has the {@link setUpMark} of a cluster. */
-export async function wasSetUpFor(send: Send, cluster: Stored<KubeObject>): Promise<boolean> {
+export async function wasSetUpFor(send: SendToLeader, cluster: Stored<KubeObject>): Promise<boolean> {
   const { data: mounts } = mountsSchema.parse(await send('GET', 'sys/auth'));
   return Object.values(mounts).some(({ description }) => description === setUpMark(cluster));
 }

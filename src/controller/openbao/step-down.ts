@@ -6,13 +6,13 @@ import { command } from '../../advice/actions.ts';
 import { Pod } from '../../kube/kinds.ts';
 import { ACTIVE, STEP_DOWNS } from '../../model/server-pod.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import { readPeers } from './raft.ts';
 
 /** A member may be elected again by chance, if its successor was slow. */
 const ATTEMPTS = 2;
 /** Milliseconds within which a successor has taken over. */
-const HAND_OVER_TIME = 30_000;
+const HAND_OVER_TIME_MS = 30_000;
 
 /** How often a member has stepped down for the current spec, and whether the last time is too recent to judge. */
 export function stepDownsOf(
@@ -22,14 +22,14 @@ export function stepDownsOf(
   const annotation = operator.pods.get(`${names.namespace}/${member}`)?.metadata.annotations?.[STEP_DOWNS];
   const [generation, count, time = ''] = annotation?.split(' ') ?? [];
   if (generation !== String(cluster.metadata.generation)) return { count: 0, isRecent: false };
-  return { count: Number(count), isRecent: operator.now().getTime() - Date.parse(time) < HAND_OVER_TIME };
+  return { count: Number(count), isRecent: operator.now().getTime() - Date.parse(time) < HAND_OVER_TIME_MS };
 }
 
 /**
  * Has a member step down if it still leads, unless it has just done so or has no attempt left. Its successor must not be asked: it may hand
  * the leadership back.
  */
-export async function askToStepDown(ctx: ClusterContext, send: Send, member: string): Promise<void> {
+export async function askToStepDown(ctx: ClusterContext, send: SendToLeader, member: string): Promise<void> {
   const { operator, cluster, names, signal } = ctx;
   const { count, isRecent } = stepDownsOf(ctx, member);
   if (isRecent || count >= ATTEMPTS) return;

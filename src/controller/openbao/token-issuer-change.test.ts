@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { expect, test } from '@jest/globals';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import { trustThisKubernetes } from './token-issuer-change.ts';
 
 const newKey = (): string =>
@@ -38,7 +38,7 @@ test.each<[string, Record<string, object>, string[]]>([
   ['no login of backups', { apps: withKeys(EKS, OLD) }, []],
 ])('INIT-5: restored data with %s', async (_what, configs, changed) => {
   const written: unknown[] = [];
-  const send: Send = (method, path, body) => {
+  const send: SendToLeader = (method, path, body) => {
     if (method === 'POST') written.push(body);
     const mounts = Object.fromEntries(Object.keys(configs).map((mount) => [`${mount}/`, { type: 'jwt' }]));
     const role = { bound_subject: 'system:serviceaccount:team:backups' };
@@ -50,6 +50,6 @@ test.each<[string, Record<string, object>, string[]]>([
 });
 
 test('no login is changed where Kubernetes publishes no keys', async () => {
-  const send: Send = () => Promise.reject(new Error('nothing is to be asked'));
+  const send: SendToLeader = () => Promise.reject(new Error('nothing is to be asked'));
   expect(await trustThisKubernetes(send, { ...HERE, keys: [] }, BACKUPS)).toEqual([]);
 });

@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import { subjectOf } from '../../model/backup-login.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import type { KubernetesIdentity, TokenIssuer } from '../model/token-issuer.ts';
 import { fingerprint, readJwtMethods, writeJwtMethod, type JwtMethod } from './token-keys.ts';
 
 /** The login that the backups of restored data were made with. */
-export interface BackupLogin {
+export interface RestoredBackupLogin {
   readonly mount: string;
   readonly role: string;
   /** The ServiceAccount of those backups. */
@@ -29,9 +29,9 @@ const NO_URLS = { oidc_discovery_url: '', oidc_discovery_ca_pem: '', jwks_url: '
  * @returns the methods that were changed
  */
 export async function trustThisKubernetes(
-  send: Send,
+  send: SendToLeader,
   tokens: KubernetesIdentity,
-  backups: BackupLogin,
+  backups: RestoredBackupLogin,
 ): Promise<string[]> {
   if (tokens.keys.length === 0) return [];
   const methods = await readJwtMethods(send);
@@ -91,7 +91,7 @@ function hasSameTrust(method: JwtMethod, old: JwtMethod): boolean {
 }
 
 /** Whether the role names the ServiceAccount of the backups. */
-async function isBoundTo(send: Send, backups: BackupLogin): Promise<boolean> {
+async function isBoundTo(send: SendToLeader, backups: RestoredBackupLogin): Promise<boolean> {
   const response = await send('GET', `auth/${backups.mount}/role/${encodeURIComponent(backups.role)}`);
   const { bound_subject: subject, bound_claims: claims } = roleSchema.safeParse(response).data?.data ?? {};
   const names = [subject, claims?.sub, claims?.['/kubernetes.io/serviceaccount/name']].flat();

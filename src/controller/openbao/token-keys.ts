@@ -2,7 +2,7 @@ import { createHash, createPublicKey } from 'node:crypto';
 import * as z from 'zod';
 import { canaryOf, readCanary } from '../../api/canary.ts';
 import { configRequest, type OperatorIdentity } from './operator-login.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import type { TokenIssuer } from '../model/token-issuer.ts';
 
 const mountsSchema = z.object({ data: z.record(z.string(), z.object({ type: z.string() })) });
@@ -23,18 +23,22 @@ const ownSchema = z.object({
 });
 
 /** Milliseconds after which the canary is written again. */
-const CANARY_AGE = 60 * 60_000;
+const CANARY_AGE_MS = 60 * 60_000;
 
 /**
  * Updates the Kubernetes CA in the operator's own login, and keeps the canary there. OpenBao asks the API server whose a token is, and
  * would not trust it any longer; while the CA is changed Kubernetes names both, so there is time.
  */
-export async function updateOwnLogin(send: Send, identity: OperatorIdentity, now: Date): Promise<void> {
+export async function updateOwnLogin(
+  send: SendToLeader,
+  identity: OperatorIdentity,
+  now: Date,
+): Promise<void> {
   const { path, data } = configRequest(identity);
   const { kubernetes_ca_cert: ca, issuer } = ownSchema.safeParse(await send('GET', path)).data?.data ?? {};
   const isCurrent = (ca ?? '').trim() === identity.kubernetesCa.trim();
   const written = readCanary(issuer)?.getTime() ?? 0;
-  if (identity.kubernetesCa === '' || (isCurrent && now.getTime() - written < CANARY_AGE)) return;
+  if (identity.kubernetesCa === '' || (isCurrent && now.getTime() - written < CANARY_AGE_MS)) return;
   await send('POST', path, { ...data, issuer: canaryOf(now) });
 }
 
@@ -51,7 +55,7 @@ export function fingerprint(pem: string): string {
  * @returns the methods whose keys were changed
  */
 export async function updateTokenKeys(
-  send: Send,
+  send: SendToLeader,
   tokens: TokenIssuer,
   known: readonly string[],
 ): Promise<string[]> {
@@ -73,7 +77,7 @@ export async function updateTokenKeys(
  * @returns whether it had none
  */
 export async function configureEmptyJwtMethod(
-  send: Send,
+  send: SendToLeader,
   { issuer, keys }: TokenIssuer,
   mount = 'jwt',
 ): Promise<boolean> {
@@ -91,7 +95,7 @@ export interface JwtMethod {
 }
 
 /** The JWT auth methods of the root namespace. The operator's policy does not cover those with a slash in their path. */
-export async function readJwtMethods(send: Send): Promise<JwtMethod[]> {
+export async function readJwtMethods(send: SendToLeader): Promise<JwtMethod[]> {
   const { data: mounts } = mountsSchema.parse(await send('GET', 'sys/auth'));
   const methods: JwtMethod[] = [];
   for (const [path, { type }] of Object.entries(mounts)) {
@@ -104,14 +108,14 @@ export async function readJwtMethods(send: Send): Promise<JwtMethod[]> {
 }
 
 /** Reads a JWT auth method; undefined if it is missing or not configured. */
-export async function readJwtMethod(send: Send, mount: string): Promise<JwtMethod | undefined> {
+export async function readJwtMethod(send: SendToLeader, mount: string): Promise<JwtMethod | undefined> {
   const config = configSchema.safeParse(await send('GET', `auth/${mount}/config`)).data?.data;
   return config && { mount, config };
 }
 
 /** Changes settings of a JWT auth method. A write replaces all of them, so the others are sent too. */
 export async function writeJwtMethod(
-  send: Send,
+  send: SendToLeader,
   { mount, config }: JwtMethod,
   changes: object,
 ): Promise<void> {

@@ -11,9 +11,9 @@ import { deleteMember } from '../cluster/replace.ts';
 import { endSidecars, permitPod } from '../cluster/write-jobs.ts';
 import { unread } from './audit.ts';
 import { requireOwned, type RestoreContext } from './context.ts';
-import { auditJob, checkJob, isolationJob, loginOf, restoreJob, snapshotJob } from './jobs.ts';
+import { auditJob, verifyBackupJob, isolationJob, loginOf, restoreJob, preRestoreBackupJob } from './jobs.ts';
 import { repairLogins } from './logins.ts';
-import type { Observed } from './observed.ts';
+import type { RestoreObservation } from './observed.ts';
 import type { Act } from './row.ts';
 import { lacksSignatureKey } from './seal-key.ts';
 import { serversOf } from './servers.ts';
@@ -26,17 +26,20 @@ import { ensureToken, tokenRef } from './token.ts';
 export function perform(
   ctx: RestoreContext,
   act: Act,
-  seen: Observed,
-): Promise<Partial<Observed> | undefined> {
+  seen: RestoreObservation,
+): Promise<Partial<RestoreObservation> | undefined> {
   return ACTS[act](ctx, seen);
 }
 
 const ACTS: Readonly<
-  Record<Act, (ctx: RestoreContext, seen: Observed) => Promise<Partial<Observed> | undefined>>
+  Record<
+    Act,
+    (ctx: RestoreContext, seen: RestoreObservation) => Promise<Partial<RestoreObservation> | undefined>
+  >
 > = {
   run: async (ctx, { due }) => {
     if (due === 'audit') return startReading(ctx);
-    if (due === 'check') await ensureJob(ctx, checkJob(ctx));
+    if (due === 'check') await ensureJob(ctx, verifyBackupJob(ctx));
     else await ensureJob(ctx, due === 'isolation' ? isolationJob(ctx) : await preRestoreJob(ctx));
     return undefined;
   },
@@ -91,7 +94,7 @@ const ACTS: Readonly<
 };
 
 /** Creates the Job that reads the audit devices. A quota or a policy that refuses it does not stop the restore. */
-async function startReading(ctx: RestoreContext): Promise<Partial<Observed> | undefined> {
+async function startReading(ctx: RestoreContext): Promise<Partial<RestoreObservation> | undefined> {
   try {
     await ensureJob(ctx, auditJob(ctx, ctx.restore.status?.key ?? ''));
     return undefined;
@@ -108,7 +111,10 @@ async function requirePlaceholder({ restore, openbao }: RestoreContext): Promise
 }
 
 /** Deletes the pod of a Job whose program has ended, where a sidecar would keep it. */
-export async function endSidecarsOf(ctx: RestoreContext, { job }: Partial<Observed>): Promise<void> {
+export async function endSidecarsOf(
+  ctx: RestoreContext,
+  { job }: Partial<RestoreObservation>,
+): Promise<void> {
   if (job?.job === undefined) return;
   const pod = podOf(job.job, ctx.operator.pods.list(ctx.names.namespace));
   await endSidecars(ctx, [{ job: job.job, pod }]);
@@ -118,7 +124,7 @@ async function preRestoreJob(ctx: RestoreContext): Promise<KubeManifest<Job>> {
   const { backup } = ctx.spec;
   if (backup === undefined) throw new Failure('config', 'spec.backup was removed from the OpenBaoCluster');
   const token = serversOf(ctx).givesLogin ? await ensureToken(ctx) : undefined;
-  return snapshotJob(ctx, backup, token && tokenRef(ctx));
+  return preRestoreBackupJob(ctx, backup, token && tokenRef(ctx));
 }
 
 /** Creates a Job of a restore, or returns the existing one. */

@@ -1,17 +1,17 @@
 /** The rows of `phases.ts` about the audit devices of the backup. */
 import type { RestoreAudit } from '../../api/restore.ts';
 import { isInitRestore } from '../../model/restores.ts';
-import { START_TIMEOUT, type Row } from './row.ts';
+import { START_TIMEOUT_MS, type Row } from './row.ts';
 
 /** What a restore could not check, for its message. */
-export function notChecked(audit: RestoreAudit | undefined): string | undefined {
+export function notCheckedNote(audit: RestoreAudit | undefined): string | undefined {
   return audit?.notChecked && `not checked: ${audit.notChecked}`;
 }
 
 /** The Job that reads the devices has ended, or is given up. */
 export const AUDIT_READ: Row = {
   when: ({ due, audit }) => due === 'audit' && audit !== undefined,
-  message: ({ audit }) => notChecked(audit) ?? 'the audit devices of the backup are read',
+  message: ({ audit }) => notCheckedNote(audit) ?? 'the audit devices of the backup are read',
   keep: ({ audit }) => ({ audit }),
 };
 
@@ -26,7 +26,7 @@ export const AUDIT_WAIT: Row = {
 
 /** That wait ends like any other, since it pauses backups. A cluster that waits for its first data makes none. */
 export const AUDIT_TIMEOUT: Row = {
-  when: (seen) => AUDIT_WAIT.when(seen) && seen.elapsed > START_TIMEOUT && !isInitRestore(seen.restore),
+  when: (seen) => AUDIT_WAIT.when(seen) && seen.elapsed > START_TIMEOUT_MS && !isInitRestore(seen.restore),
   next: 'Failed',
   message: (seen) => `could not start within an hour: ${seen.auditWait?.message ?? ''}`,
 };

@@ -8,7 +8,7 @@ import { describeBackupMisfits } from '../../model/describe-audit-misfit.ts';
 import { memberNames } from '../../model/names.ts';
 import { isInitRestore } from '../../model/restores.ts';
 import type { RestoreReadContext } from './context.ts';
-import type { Observed, ObservedJob } from './observed.ts';
+import type { RestoreObservation, ObservedJob } from './observed.ts';
 
 /** Minutes for which a restore waits for the Job that reads the devices. A seal that is out of reach must not hold it up. */
 export const READ_MINUTES = 3;
@@ -56,7 +56,7 @@ function unreachedIn(devices: readonly AuditDevice[]): string | undefined {
 }
 
 /** What a restore waits for because of the devices in its status; undefined if the spec and all members fit them. */
-export function auditWaitOf(ctx: RestoreReadContext): Observed['auditWait'] {
+export function auditWaitOf(ctx: RestoreReadContext): RestoreObservation['auditWait'] {
   const { operator, cluster, names, spec, restore } = ctx;
   const { phase, audit: { devices = [] } = {} } = restore.status ?? {};
   if (devices.length === 0) return undefined;

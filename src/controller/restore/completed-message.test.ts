@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import type { RestoreStatus } from '../../api/restore.ts';
 import { completedMessage } from './completed-message.ts';
-import type { Observed } from './observed.ts';
+import type { RestoreObservation } from './observed.ts';
 
-const after = (status: RestoreStatus, seen: Partial<Observed> = {}): string =>
-  completedMessage({ restore: { status } as Observed['restore'], elapsed: 0, ...seen }).replace(
+const after = (status: RestoreStatus, seen: Partial<RestoreObservation> = {}): string =>
+  completedMessage({ restore: { status } as RestoreObservation['restore'], elapsed: 0, ...seen }).replace(
     /^.*?from the backup/,
     '',
   );

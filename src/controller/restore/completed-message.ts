@@ -2,10 +2,10 @@ import { describeKeyChanges, stepsForKeys, type KeyChange } from '../../api/key-
 import { describeSteps } from '../../archive/describe-fit.ts';
 import { withoutStop } from '../../base/failure.ts';
 import { adminTokenHint } from '../openbao/admin-token.ts';
-import type { Observed } from './observed.ts';
+import type { RestoreObservation } from './observed.ts';
 
 /** The message of a restore that has completed: what came back, and what is left to the user. */
-export function completedMessage(seen: Observed): string {
+export function completedMessage(seen: RestoreObservation): string {
   const { restore, cluster = '', hasAccess } = seen;
   const { key = 'the backup', warning } = restore.status ?? {};
   const sentences = [
@@ -28,7 +28,7 @@ const ROTATES_AGAIN =
   'The earlier seal key, root key and encryption key have come back, and the operator now rotates them again';
 
 /** The keys that a restore has put back, and the steps that are left to the user. */
-function keysAndSteps({ restore: { status = {} }, external, rotatesAgain }: Observed): string[] {
+function keysAndSteps({ restore: { status = {} }, external, rotatesAgain }: RestoreObservation): string[] {
   const { keys: all = { changes: [] }, steps = [], sealType } = status;
   const keys = rotatesAgain ? { ...all, changes: all.changes.filter(({ key }) => !ROTATED.has(key)) } : all;
   const product = external?.product;

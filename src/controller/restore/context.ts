@@ -15,7 +15,7 @@ export interface RestoreReadContext extends ReadContext {
 export type RestoreContext = ClusterContext & Pick<RestoreReadContext, 'restore' | 'wanted'>;
 
 /** Why there is no such context. */
-export interface Absence {
+export interface MissingContext {
   readonly absence: string;
   /** Whether the cluster is gone or out of the operator's reach. */
   readonly isGone: boolean;
@@ -36,7 +36,7 @@ export async function restoreContextOf(
   operator: Operator,
   restore: Stored<OpenBaoRestore>,
   signal: AbortSignal,
-): Promise<RestoreContext | Absence> {
+): Promise<RestoreContext | MissingContext> {
   const { namespace } = restore.metadata;
   const name = restore.spec?.cluster ?? '';
   const cluster = operator.clusters.get(`${namespace}/${name}`);

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import type { Observed } from './observed.ts';
+import type { RestoreObservation } from './observed.ts';
 import { decide } from './decide.ts';
 import { TWO_LOSSES } from '../../health/testing/verdicts.ts';
 import { AS_LATEST } from '../../model/restores.ts';
-import { checkJob } from './jobs.ts';
+import { verifyBackupJob } from './jobs.ts';
 import { aContext } from './testing/restores.ts';
 
 const keyOf = (day: number): string => `team/bao/202612${day}T030000.000Z-scheduled-0123abcd.snap`;
@@ -12,7 +12,8 @@ const [OLDER, LATEST] = [keyOf(16), keyOf(17)];
 function afterCheck(verified: object, source: object = {}, ...restores: object[]) {
   const { restore, wanted } = aContext({ status: { phase: 'Preparing' }, wanted: { source } });
   const job = { job: {}, outcome: { report: { verified: { key: LATEST, ...verified } } } };
-  return decide({ restore, wanted, elapsed: 0, due: 'check', job, restores } as unknown as Observed).progress;
+  return decide({ restore, wanted, elapsed: 0, due: 'check', job, restores } as unknown as RestoreObservation)
+    .progress;
 }
 
 const earlier = (status: object = {}, cluster = 'bao'): object => ({
@@ -41,7 +42,7 @@ test('also after a restore from a copy, of which the store has no record', () =>
 test('the result repeats the warning of an earlier operator', () => {
   const { restore } = aContext({ status: { phase: 'Settling', key: LATEST, warning: 'it is old' } });
   const seen = { restore, elapsed: 0, job: { job: {}, outcome: {} }, hasAccess: true, isVerified: true };
-  expect(decide(seen as unknown as Observed).progress).toMatchObject({
+  expect(decide(seen as unknown as RestoreObservation).progress).toMatchObject({
     phase: 'Completed',
     message: expect.stringContaining(`restored ${LATEST}. Warning: it is old. Log in again`),
   });
@@ -85,19 +86,18 @@ test.each([
     ...context.restore,
     metadata: { ...context.restore.metadata, annotations: { [AS_LATEST]: 'true' } },
   };
-  expect(checkJob({ ...context, restore }).spec?.template.spec?.containers[0]?.args?.slice(0, 2)).toEqual([
-    'verify',
-    'latest',
-  ]);
+  expect(
+    verifyBackupJob({ ...context, restore }).spec?.template.spec?.containers[0]?.args?.slice(0, 2),
+  ).toEqual(['verify', 'latest']);
   const job = { job: {}, outcome: { report: { verified: { key: LATEST } } } };
   const seen = { restore, wanted: context.wanted, elapsed: 0, due: 'check', job };
-  expect(decide(seen as unknown as Observed).progress.phase).toBe(phase);
+  expect(decide(seen as unknown as RestoreObservation).progress.phase).toBe(phase);
 });
 
 function refused(outcome: object, wanted: object = {}) {
   const context = aContext({ status: { phase: 'Preparing' }, wanted });
   const seen = { ...context, elapsed: 0, due: 'check', job: { job: {}, outcome } };
-  return decide(seen as unknown as Observed).progress;
+  return decide(seen as unknown as RestoreObservation).progress;
 }
 
 const IN_DOUBT = {

@@ -11,15 +11,15 @@ import {
 } from '../../health/candidates.ts';
 import { describeDoubt, doubtIn } from '../../health/doubts.ts';
 import { AS_LATEST, restoreAfter } from '../../model/restores.ts';
-import type { Observed } from './observed.ts';
+import type { RestoreObservation } from './observed.ts';
 
 /** Whether a restore takes whatever the executor finds as the latest backup, or as the latest before a time. */
-export function asksForLatest({ restore, wanted }: Pick<Observed, 'restore' | 'wanted'>): boolean {
+export function asksForLatest({ restore, wanted }: Pick<RestoreObservation, 'restore' | 'wanted'>): boolean {
   return wanted?.source.key === undefined || restore.metadata.annotations?.[AS_LATEST] === 'true';
 }
 
 /** Why the latest backup is not restored: the executor doubts it, a restore that the store cannot know has followed, or it is not the one that was shown. */
-export function whyRefused(seen: Observed): RestoreRefusal | undefined {
+export function whyRefused(seen: RestoreObservation): RestoreRefusal | undefined {
   const { report, failure } = (asksForLatest(seen) && seen.job?.outcome) || {};
   const { verified, verdict } = report ?? {};
   if (verified !== undefined)
@@ -29,7 +29,7 @@ export function whyRefused(seen: Observed): RestoreRefusal | undefined {
   return { cause: sentence({ ...failure, hint: undefined }), ...choiceIn(verdict) };
 }
 
-function refusalOf(seen: Observed, verdict: ReportedVerdict): RestoreRefusal | undefined {
+function refusalOf(seen: RestoreObservation, verdict: ReportedVerdict): RestoreRefusal | undefined {
   const { latest } = verdict;
   const later = laterRestore(seen, latest);
   const shown = seen.wanted?.source.key ?? latest;
@@ -50,7 +50,7 @@ function refusalOf(seen: Observed, verdict: ReportedVerdict): RestoreRefusal | u
 }
 
 function laterRestore(
-  { restore, wanted, restores = [] }: Observed,
+  { restore, wanted, restores = [] }: RestoreObservation,
   key: string,
 ): Stored<OpenBaoRestore> | undefined {
   if (wanted === undefined) return undefined;

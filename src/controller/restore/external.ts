@@ -4,14 +4,14 @@ import { Secret, type Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { withLeader } from '../../openbao/leader.ts';
-import { findAbsentees, hostOf, membersAmong, readMembers } from '../../openbao/membership.ts';
+import { findAbsentees, hostOf, membersAmong, readAutopilotMembers } from '../../openbao/membership.ts';
 import type { OpenBaoNode } from '../../openbao/node.ts';
 import { eraseMarker, leaveMarker } from '../../openbao/restore-marker.ts';
 import { hasStandbyReads, type ServerState } from '../../openbao/state.ts';
-import { commandOf, describeSteps } from '../../archive/describe-fit.ts';
+import { serverCommandFor, describeSteps } from '../../archive/describe-fit.ts';
 import { serverSideOf } from '../../archive/fit.ts';
 import { phaseStart, type RestoreContext, type RestoreReadContext } from './context.ts';
-import { isReplaced, type Servers } from './members.ts';
+import { isReplaced, type RestoredServers } from './members.ts';
 
 /**
  * External servers: the operator only replaces their data, and the user does the rest. Observed with the official chart, three members
@@ -20,7 +20,7 @@ import { isReplaced, type Servers } from './members.ts';
  *   restart, and then have to be unsealed.
  * - After one of another cluster all are sealed, and take only the unseal keys of that one.
  */
-export const EXTERNAL: Servers = {
+export const EXTERNAL: RestoredServers = {
   givesLogin: false,
   // End the Job early, so that the status shows what the servers wait for.
   restoreOptions: () => ['--wait=20s'],
@@ -81,7 +81,7 @@ async function findNotMembers(
   leader: OpenBaoNode,
   token: string,
 ): Promise<readonly string[]> {
-  const members = () => readMembers(leader, token, signal);
+  const members = () => readAutopilotMembers(leader, token, signal);
   const { notMembers } = await findAbsentees(await openbao.access(), leader.address, members, signal);
   if (notMembers.length > 0) {
     const note = `not members of the cluster, and not waited for: ${notMembers.join(', ')}. Remove them from spec.external.addresses`;
@@ -115,7 +115,7 @@ function stepsTask(ctx: RestoreReadContext, states: readonly ServerState[]): str
   const { product } = ctx.cluster.status ?? {};
   const lines = describeSteps(steps, { backup: { sealType }, servers: { product } });
   const commands = steps
-    .flatMap((step) => commandOf(step, product) ?? [])
+    .flatMap((step) => serverCommandFor(step, product) ?? [])
     .flatMap((bao) => waiting.map(({ address }) => commandAt(ctx, address, bao)));
   const list = lines.map((line, index) => `(${index + 1}) ${line}`).join(' ');
   return `the data is restored, and ${waiting.length} of ${states.length} servers need these steps. ${list}${commands.length > 0 ? `. That is: ${commands.join('; ')}` : ''}`;

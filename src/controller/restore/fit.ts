@@ -2,24 +2,24 @@ import { command } from '../../advice/actions.ts';
 import { withoutStop } from '../../base/failure.ts';
 import { describeMisfit, describeWaived, type FitSubject } from '../../archive/describe-fit.ts';
 import { fitOf, type BackupSide, type Fit, type Misfit } from '../../archive/fit.ts';
-import type { Observed } from './observed.ts';
+import type { RestoreObservation } from './observed.ts';
 
-function backupIn({ job }: Observed): BackupSide {
+function backupIn({ job }: RestoreObservation): BackupSide {
   const verified = job?.outcome?.report?.verified;
   return { ...verified, version: verified?.openbaoVersion };
 }
 
-function subjectOf(seen: Observed): FitSubject {
+function subjectOf(seen: RestoreObservation): FitSubject {
   return { backup: backupIn(seen), servers: seen.servers ?? {}, force: 'force: true' };
 }
 
 /** Whether the verified backup fits the cluster. */
-export function fitIn(seen: Observed): Fit {
+export function fitIn(seen: RestoreObservation): Fit {
   return fitOf(backupIn(seen), seen.servers ?? {}, { isForced: seen.wanted?.force === true });
 }
 
 /** Why the cluster could not serve the data of the verified backup; undefined if it can, or if that is unknown. */
-export function whyUnfit(seen: Observed): string | undefined {
+export function whyUnfit(seen: RestoreObservation): string | undefined {
   const { servers = {}, cluster = '' } = seen;
   if (servers.sealKeyIds?.length === 0)
     return `the Secret with the seal key of OpenBaoCluster ${cluster} is gone or empty. Restart no member, and put the key back first`;
@@ -30,14 +30,14 @@ export function whyUnfit(seen: Observed): string | undefined {
 }
 
 /** All that `force` gives up, as the continuation of a message. */
-export function waivedIn(seen: Observed): string {
+export function waivedIn(seen: RestoreObservation): string {
   const fit = fitIn(seen);
   if (!fit.fits || seen.wanted?.force !== true) return '';
   return `, and the restore is forced. ${withoutStop(describeWaived(fit.waived, subjectOf(seen)).join(' '))}`;
 }
 
 /** The operator knows where the keys of its members are. */
-function whyKeyIsMissing(reason: Misfit, seen: Observed): string | undefined {
+function whyKeyIsMissing(reason: Misfit, seen: RestoreObservation): string | undefined {
   const { servers: { sealKeyIds = [] } = {}, cluster = '' } = seen;
   const { sealKeyId = '', rootSealKeyId = '' } = backupIn(seen);
   const uses = `OpenBaoCluster ${cluster} uses ${sealKeyIds.join(' and ')}`;

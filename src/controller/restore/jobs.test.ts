@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import { checkJob, loginOf, restoreJob, snapshotJob } from './jobs.ts';
+import { verifyBackupJob, loginOf, restoreJob, preRestoreBackupJob } from './jobs.ts';
 import { aContext, BACKUP } from './testing/restores.ts';
 
 const containerOf = ({ spec }: KubeManifest<Job>) => spec?.template.spec?.containers[0];
@@ -28,27 +28,27 @@ test('after a forced restore nothing waits long for members that stay sealed unt
 });
 
 test('the backup of the current data deletes no other backup: one of them is to be restored', () => {
-  const job = snapshotJob(aContext({}), BACKUP, { name: 'token' });
+  const job = preRestoreBackupJob(aContext({}), BACKUP, { name: 'token' });
   expect(containerOf(job)?.args).toEqual(['backup', '--kind=pre-restore']);
   expect(variables(job).filter((name) => name.includes('RETENTION'))).toEqual([]);
 });
 
 test('a backup is looked for where another cluster had its own', () => {
   const source = { cluster: 'old', before: '2026-12-18T09:30:00Z', target: { bucket: 'elsewhere' } };
-  const job = checkJob(aContext({ wanted: { source }, spec: {} }));
+  const job = verifyBackupJob(aContext({ wanted: { source }, spec: {} }));
   expect(containerOf(job)?.args).toEqual([
     ...['verify', 'latest', '--before=2026-12-18T09:30:00Z', '--namespace=team', '--cluster=old'],
   ]);
   expect(containerOf(job)?.env).toContainEqual({ name: 'BACKUP_BUCKET', value: 'elsewhere' });
-  expect(() => checkJob(aContext({ spec: {} }))).toThrow('spec.source.target is missing');
+  expect(() => verifyBackupJob(aContext({ spec: {} }))).toThrow('spec.source.target is missing');
 });
 
 test('KEY-1: both Jobs that read the backup get source.asOf as a flag, which an older executor refuses', () => {
   const ctx = aContext({ wanted: { source: { asOf: '2026-12-18T09:30:00Z' } } });
   const flag = '--as-of=2026-12-18T09:30:00Z';
-  expect(containerOf(checkJob(ctx))?.args).toContain(flag);
+  expect(containerOf(verifyBackupJob(ctx))?.args).toContain(flag);
   expect(containerOf(restoreJob(ctx, 'a.snap', loginOf(ctx)))?.args).toContain(flag);
-  expect(containerOf(snapshotJob(ctx, BACKUP))?.args).not.toContain(flag);
+  expect(containerOf(preRestoreBackupJob(ctx, BACKUP))?.args).not.toContain(flag);
 });
 
 test('a restore from a copy finds a key of the first store there, and backs up the current data there', () => {
@@ -57,10 +57,14 @@ test('a restore from a copy finds a key of the first store there, and backs up t
   const from = (copy: string) =>
     aContext({ wanted: { source: { copy, key } }, spec: { backup: { ...BACKUP, copies } } });
   const ctx = from('offsite');
-  expect(containerOf(checkJob(ctx))?.args).toContain(`p/${key}`);
-  for (const job of [checkJob(ctx), snapshotJob(ctx, BACKUP), restoreJob(ctx, key, loginOf(ctx))])
+  expect(containerOf(verifyBackupJob(ctx))?.args).toContain(`p/${key}`);
+  for (const job of [
+    verifyBackupJob(ctx),
+    preRestoreBackupJob(ctx, BACKUP),
+    restoreJob(ctx, key, loginOf(ctx)),
+  ])
     expect(containerOf(job)?.env).toContainEqual({ name: 'BACKUP_BUCKET', value: 'far' });
-  expect(() => checkJob(from('other'))).toThrow(
+  expect(() => verifyBackupJob(from('other'))).toThrow(
     'spec.source.copy: spec.backup.copies has no copy named other',
   );
 });
@@ -68,7 +72,7 @@ test('a restore from a copy finds a key of the first store there, and backs up t
 test('a foreign key becomes neither a flag nor the value of a variable', () => {
   const key = '-$(BACKUP_BUCKET) old.snap';
   const ctx = aContext({ wanted: { source: { key } } });
-  for (const job of [checkJob(ctx), restoreJob(ctx, key, loginOf(ctx))])
+  for (const job of [verifyBackupJob(ctx), restoreJob(ctx, key, loginOf(ctx))])
     expect(containerOf(job)?.args?.[1]).toBe('/-$$(BACKUP_BUCKET) old.snap');
 });
 

@@ -7,7 +7,7 @@ import {
   asOfFlags,
   copyOf,
   keyArgument,
-  NO_LOGIN,
+  CLEARED_LOGIN,
   sourceInput,
   verifyArguments,
   type NamedSource,
@@ -19,7 +19,7 @@ import { labelsOf } from '../../model/names.ts';
 import { READ_MINUTES } from './audit.ts';
 import type { RestoreContext } from './context.ts';
 import { asksForLatest } from './doubts.ts';
-import type { Purpose } from './observed.ts';
+import type { JobPurpose } from './observed.ts';
 import { serversOf } from './servers.ts';
 import { tokenRef } from './token.ts';
 
@@ -27,12 +27,12 @@ import { tokenRef } from './token.ts';
 type Login = Partial<Pick<BackupSpec, 'authPath' | 'jwtAuthRole' | 'tokenSecretRef' | 'appRoleSecretRef'>>;
 
 /** Name of one of the Jobs of a restore. */
-export function jobName({ restore }: Pick<RestoreContext, 'restore'>, purpose: Purpose): string {
+export function jobName({ restore }: Pick<RestoreContext, 'restore'>, purpose: JobPurpose): string {
   return `${restore.metadata.name}-${purpose}`;
 }
 
 /** The Job that finds the backup, and verifies it again. It has no access to OpenBao. */
-export function checkJob(ctx: RestoreContext): KubeManifest<Job> {
+export function verifyBackupJob(ctx: RestoreContext): KubeManifest<Job> {
   const { source, field } = namedSource(ctx);
   const named = { field, source: asksForLatest(ctx) ? { ...source, key: undefined } : source };
   const spec = executorJob(sourceOf(ctx, {}), ...verifyArguments(ctx, named));
@@ -59,12 +59,12 @@ export function isolationJob(ctx: RestoreContext): KubeManifest<Job> {
  * The Job that backs up the current data. It leaves all other backups alone: one of them is to be restored.
  * @param token what it logs in with, instead of the login of backups
  */
-export function snapshotJob(
+export function preRestoreBackupJob(
   ctx: RestoreContext,
   backup: BackupSpec,
   token?: { readonly name: string },
 ): KubeManifest<Job> {
-  const login = token === undefined ? {} : { ...NO_LOGIN, tokenSecretRef: token };
+  const login = token === undefined ? {} : { ...CLEARED_LOGIN, tokenSecretRef: token };
   // The first store may be gone, and the restore is recorded beside this backup.
   const { target } = copyOf(ctx, namedSource(ctx)) ?? backup;
   // It deletes nothing, and every backup records it.
@@ -104,7 +104,7 @@ export function restoreJob(
 
 function jobOf(
   { names, restore }: RestoreContext,
-  purpose: Purpose,
+  purpose: JobPurpose,
   job: {
     readonly spec: Job['spec'];
     readonly component?: 'backup';

@@ -4,9 +4,9 @@ import { namesOf } from '../../model/names.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { OWN_AUTH_PATH } from '../../model/backup-login.ts';
 import { DEFAULT_BACKUP_ROLE, givenAuthPath } from '../model/default-logins.ts';
-import type { Send } from '../model/openbao.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import { findBackupLogin } from '../openbao/backup-login.ts';
-import { trustThisKubernetes, type BackupLogin } from '../openbao/token-issuer-change.ts';
+import { trustThisKubernetes, type RestoredBackupLogin } from '../openbao/token-issuer-change.ts';
 import type { RestoreContext } from './context.ts';
 
 /** Failures that a retry may fix. The restore waits for them, and for no others: its data is in place. */
@@ -44,8 +44,8 @@ export async function repairLogins(ctx: RestoreContext): Promise<void> {
  */
 async function backupLogin(
   { cluster, names, spec, restore }: RestoreContext,
-  send: Send,
-): Promise<BackupLogin | undefined> {
+  send: SendToLeader,
+): Promise<RestoredBackupLogin | undefined> {
   const key = parseObjectKey(restore.status?.key ?? '');
   const { namespace, cluster: name } = key ?? names;
   const role = spec.backup?.jwtAuthRole ?? DEFAULT_BACKUP_ROLE;

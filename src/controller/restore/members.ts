@@ -9,7 +9,7 @@ import { markBeforeRestore } from '../cluster/seal-key/mark.ts';
 import { PATHS } from '../../model/server-pod.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
 import { timeInPhase, type RestoreContext, type RestoreReadContext } from './context.ts';
-import type { Observed } from './observed.ts';
+import type { RestoreObservation } from './observed.ts';
 import { mayBeSplit, memberThatCannotLead, nextRestart, outdatedMember, sealedMember } from './restarts.ts';
 
 /** What the operator has noted just before a restore. The user's token may be gone with the old data, so it cannot ask again. */
@@ -19,7 +19,7 @@ export interface Marked extends RestoreMarker {
 }
 
 /** What differs between a restore into the operator's own members and one into external servers. */
-export interface Servers {
+export interface RestoredServers {
   /** Whether the operator creates the restore's login. Otherwise the restore names one, and backups use their own. */
   readonly givesLogin: boolean;
   /** Extra flags for the executor's restore command. */
@@ -35,19 +35,22 @@ export interface Servers {
   /** Records that the data may need other seal keys, before a backup replaces it. */
   readonly markSealKeys: (ctx: RestoreContext) => Promise<void>;
   /** What the running restore Job would wait for in vain. */
-  readonly observeWhileRestoring: (ctx: RestoreReadContext) => Partial<Observed>;
+  readonly observeWhileRestoring: (ctx: RestoreReadContext) => Partial<RestoreObservation>;
   /** Whether all servers serve the restored data, and what is left to do. */
-  readonly observe: (ctx: RestoreReadContext, marker: Marked | undefined) => Promise<Partial<Observed>>;
+  readonly observe: (
+    ctx: RestoreReadContext,
+    marker: Marked | undefined,
+  ) => Promise<Partial<RestoreObservation>>;
   /** The observations after {@link observe} or a later act has failed. */
   readonly observeFailure: (
     ctx: RestoreReadContext,
     error: unknown,
     marker?: Marked,
-  ) => Partial<Observed> | Promise<Partial<Observed>>;
+  ) => Partial<RestoreObservation> | Promise<Partial<RestoreObservation>>;
 }
 
 /** The operator's own members, which it restarts after a restore. */
-export const MEMBERS: Servers = {
+export const MEMBERS: RestoredServers = {
   givesLogin: true,
   // With a backup of another seal, members stay sealed until they restart. The executor must not wait for that.
   restoreOptions: ({ force }) => (force ? ['--wait=20s'] : []),

@@ -13,19 +13,19 @@ import { requireOriginal } from './binding.ts';
 import { requireOwned, timeInPhase, type RestoreReadContext } from './context.ts';
 import { jobName } from './jobs.ts';
 import type { Marked } from './members.ts';
-import type { ObservedJob, Purpose, Observed } from './observed.ts';
+import type { ObservedJob, JobPurpose, RestoreObservation } from './observed.ts';
 import { isOver, phaseOf } from './phases.ts';
 import { retiredKeyObstacle, rotationObstacle } from './seal-key.ts';
 import { serversOf } from './servers.ts';
 import { readToken } from './token.ts';
 
 /** What is known without any request. */
-export function factsOf({ operator, names, restore, wanted }: RestoreReadContext): Observed {
+export function knownFacts({ operator, names, restore, wanted }: RestoreReadContext): RestoreObservation {
   return { restore, wanted, cluster: names.cluster, elapsed: timeInPhase({ operator, restore }) };
 }
 
 /** Reads what the next step depends on. It changes nothing. */
-export async function observe(ctx: RestoreReadContext): Promise<Partial<Observed>> {
+export async function observeRestore(ctx: RestoreReadContext): Promise<Partial<RestoreObservation>> {
   switch (phaseOf(ctx.restore)) {
     case 'Pending':
       requireOriginal(ctx.restore);
@@ -38,7 +38,7 @@ export async function observe(ctx: RestoreReadContext): Promise<Partial<Observed
       return { job: await observeRun(ctx), ...serversOf(ctx).observeWhileRestoring(ctx) };
     case 'Settling': {
       const job = await observeRun(ctx);
-      return isOver({ ...factsOf(ctx), job }) ? { job, ...(await observeServers(ctx)) } : { job };
+      return isOver({ ...knownFacts(ctx), job }) ? { job, ...(await observeServers(ctx)) } : { job };
     }
   }
 }
@@ -70,7 +70,7 @@ function pauseOf({ names }: RestoreReadContext): string {
   return `OpenBaoCluster ${names.cluster} is paused (spec.paused is true)`;
 }
 
-async function observePreparation(ctx: RestoreReadContext): Promise<Partial<Observed>> {
+async function observePreparation(ctx: RestoreReadContext): Promise<Partial<RestoreObservation>> {
   const obstacle = await activeBackup(ctx);
   if (obstacle !== undefined) return { obstacle };
   if (ctx.restore.status?.key !== undefined) return observeLastChecks(ctx);
@@ -82,7 +82,7 @@ async function observePreparation(ctx: RestoreReadContext): Promise<Partial<Obse
 }
 
 /** The steps between verifying the backup and replacing the data. */
-async function observeLastChecks(ctx: RestoreReadContext): Promise<Partial<Observed>> {
+async function observeLastChecks(ctx: RestoreReadContext): Promise<Partial<RestoreObservation>> {
   const obstacle = await retiredKeyObstacle(ctx);
   if (obstacle !== undefined) return { obstacle };
   // Only now does the members' seal, which that Job uses, have a retired key.
@@ -94,7 +94,7 @@ async function observeLastChecks(ctx: RestoreReadContext): Promise<Partial<Obser
   return auditWait === undefined ? observeLastJobs(ctx) : { auditWait };
 }
 
-async function observeLastJobs(ctx: RestoreReadContext): Promise<Partial<Observed>> {
+async function observeLastJobs(ctx: RestoreReadContext): Promise<Partial<RestoreObservation>> {
   const { restore, spec, wanted } = ctx;
   const isolation = spec.network.isolated ? await observeJob(ctx, 'isolation') : undefined;
   if (isolation !== undefined && isolation.outcome?.succeeded !== true)
@@ -130,7 +130,7 @@ function whyNotPaused({ cluster, names }: RestoreReadContext): string {
 }
 
 /** One of the Jobs that do not change data. */
-async function observeJob(ctx: RestoreReadContext, purpose: Purpose): Promise<ObservedJob> {
+async function observeJob(ctx: RestoreReadContext, purpose: JobPurpose): Promise<ObservedJob> {
   const { operator, names, restore, spec, signal } = ctx;
   const name = jobName(ctx, purpose);
   const job = await operator.client.get(Job, { namespace: names.namespace, name }, signal);
@@ -169,7 +169,7 @@ async function describeJob(
 }
 
 /** Whether all servers serve the restored data, and what is left to do. */
-async function observeServers(ctx: RestoreReadContext): Promise<Partial<Observed>> {
+async function observeServers(ctx: RestoreReadContext): Promise<Partial<RestoreObservation>> {
   const servers = serversOf(ctx);
   let marker: Marked | undefined;
   try {

@@ -2,12 +2,12 @@ import type { OpenBaoRestore, RestoreAudit, RestoreSpec, RestoreStatus } from '.
 import type { Failure } from '../../base/failure.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { Outcome } from '../../health/job-outcome.ts';
+import type { JobOutcome } from '../../health/job-outcome.ts';
 import type { Member } from '../../model/members.ts';
 import type { ServerSide } from '../../archive/fit.ts';
 
 /** What a Job of a restore is for; also the suffix of its name. */
-export type Purpose = 'check' | 'audit' | 'isolation' | 'snapshot' | 'restore';
+export type JobPurpose = 'check' | 'audit' | 'isolation' | 'snapshot' | 'restore';
 
 /** The current state of a Job of a restore. */
 export interface ObservedJob {
@@ -15,7 +15,7 @@ export interface ObservedJob {
   /** Undefined before it is created, and after it is deleted. */
   readonly job?: Stored<Job> | undefined;
   /** Undefined while it runs. */
-  readonly outcome?: Outcome | undefined;
+  readonly outcome?: JobOutcome | undefined;
   /** Why its pod cannot start. */
   readonly problem?: string | undefined;
   /** Its pod, if that waits for its permit. */
@@ -25,7 +25,7 @@ export interface ObservedJob {
 }
 
 /** The input for choosing the next step of a restore. Each phase needs only part of it. */
-export interface Observed {
+export interface RestoreObservation {
   readonly restore: Stored<OpenBaoRestore>;
   /** Milliseconds since the current phase began. */
   readonly elapsed: number;
@@ -40,7 +40,7 @@ export interface Observed {
   /** What went wrong in this step. */
   readonly failure?: Failure | undefined;
   /** The Job that is due. */
-  readonly due?: Purpose;
+  readonly due?: JobPurpose;
   readonly job?: ObservedJob;
   /** What decides whether the verified backup fits the cluster. */
   readonly servers?: ServerSide;

@@ -3,7 +3,7 @@ import type { RestoreStatus } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Member } from '../../model/members.ts';
 import { needsRestart } from './external.ts';
-import type { ObservedJob, Observed } from './observed.ts';
+import type { ObservedJob, RestoreObservation } from './observed.ts';
 import { decide } from './decide.ts';
 import { statusAfter } from './reconcile.ts';
 import { aContext } from './testing/restores.ts';
@@ -11,7 +11,7 @@ import { aContext } from './testing/restores.ts';
 const MINUTE = 60_000;
 
 /** What follows in a phase from what is seen: the act, if there is one, the phase, and the message. */
-function next(phase: RestoreStatus['phase'], seen: Partial<Observed>): string {
+function next(phase: RestoreStatus['phase'], seen: Partial<RestoreObservation>): string {
   const { restore, wanted } = aContext({ status: { phase, key: 'a.snap' } });
   const { act, progress } = decide({ restore, wanted, cluster: 'bao', elapsed: 0, ...seen });
   return [act, progress.phase, progress.message].filter(Boolean).join(': ');
@@ -32,7 +32,7 @@ const TWO_KEYS = { key: 'a.snap', sealKeyId: 'k1', rootSealKeyId: 'k0' };
 const UNCHANGED =
   "The cluster's data is unchanged. To retry, create a new OpenBaoRestore with source.before: '2026-12-18T09:00:00Z'";
 
-test.each<[string, Partial<Observed>]>([
+test.each<[string, Partial<RestoreObservation>]>([
   ['Preparing: waiting for backups to be paused', {}],
   ['Pending: bao is not ready', { obstacle: 'bao is not ready' }],
   ['Pending: no (no-leader)', { failure: failure('no-leader') }],
@@ -45,7 +45,7 @@ test.each<[string, Partial<Observed>]>([
   expect(next('Pending', seen)).toBe(expected);
 });
 
-test.each<[string, Partial<Observed>]>([
+test.each<[string, Partial<RestoreObservation>]>([
   ['Pending: no cluster', { absence: 'no cluster' }],
   ['Preparing: waiting for a backup', { obstacle: 'waiting for a backup' }],
   ['run: Preparing: verifying the backup', { due: 'check', job: LOST }],
@@ -104,7 +104,7 @@ test.each<[string, Partial<Observed>]>([
   expect(next('Preparing', seen)).toBe(expected);
 });
 
-test.each<[string, Partial<Observed>]>([
+test.each<[string, Partial<RestoreObservation>]>([
   ['Restoring: no cluster', { absence: 'no cluster' }],
   [
     'Unknown: the restore had started, and its result cannot be checked: no cluster',
@@ -123,7 +123,7 @@ const UNSURE =
   'could not confirm whether a.snap was restored. The cluster is serving. Read a secret that was changed after the backup: if it ' +
   'still has the newer value, create a new OpenBaoRestore';
 
-test.each<[string, Partial<Observed>]>([
+test.each<[string, Partial<RestoreObservation>]>([
   ['Settling: no', { job: REPLACED, failure: failure('restore-dropped') }],
   [`Failed: no. ${UNCHANGED}`, { job: REPLACED, failure: failure('restore-dropped'), elapsed: MINUTE }],
   [
@@ -198,7 +198,7 @@ test('force does not skip the check of the root key, which OpenBao would not not
 });
 
 test('the status has fields for the failure code, and for a task of the user', () => {
-  const progressIn = (phase: RestoreStatus['phase'], seen: Partial<Observed>) =>
+  const progressIn = (phase: RestoreStatus['phase'], seen: Partial<RestoreObservation>) =>
     decide({ restore: aContext({ status: { phase } }).restore, elapsed: 0, ...seen }).progress;
   expect(progressIn('Preparing', { due: 'check', job: ended({}, 'object-missing') })).toMatchObject({
     failureCode: 'object-missing',
@@ -214,7 +214,7 @@ test('the status has fields for the failure code, and for a task of the user', (
 test('a backup that does not fit fails before anything is sent, and a forced one records its steps', () => {
   const { restore, wanted } = aContext({ status: { phase: 'Preparing' }, wanted: { force: true } });
   const job = ended({ verified: { key: 'a.snap', product: 'openbao', sealType: 'shamir' } });
-  const into = (servers: Observed['servers'] & object) =>
+  const into = (servers: RestoreObservation['servers'] & object) =>
     decide({ restore, wanted, elapsed: 0, due: 'check', job, servers }).progress;
   expect(into({ product: 'vault' })).toMatchObject({
     phase: 'Failed',

@@ -1,20 +1,20 @@
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { sentence, withoutStop } from '../../base/failure.ts';
-import type { Outcome } from '../../health/job-outcome.ts';
-import type { Phase } from '../../model/restores.ts';
+import type { JobOutcome } from '../../health/job-outcome.ts';
+import type { RestorePhase } from '../../model/restores.ts';
 import { completedMessage } from './completed-message.ts';
-import { AUDIT_READ, AUDIT_TIMEOUT, AUDIT_WAIT, notChecked } from './audit-rows.ts';
+import { AUDIT_READ, AUDIT_TIMEOUT, AUDIT_WAIT, notCheckedNote } from './audit-rows.ts';
 import { whyRefused } from './doubts.ts';
 import { fitIn, waivedIn, whyUnfit } from './fit.ts';
-import type { Observed, Purpose } from './observed.ts';
-import { START_TIMEOUT, type Row, type VerifiedBackup } from './row.ts';
+import type { RestoreObservation, JobPurpose } from './observed.ts';
+import { START_TIMEOUT_MS, type Row, type VerifiedBackup } from './row.ts';
 
 /** Milliseconds after which a server that was sent a snapshot has surely begun to apply it. */
-const APPLY_DELAY = 15_000;
+const APPLY_DELAY_MS = 15_000;
 /** Milliseconds to wait for members to come back. */
-export const SETTLE_TIMEOUT = 30 * 60_000;
+export const SETTLE_TIMEOUT_MS = 30 * 60_000;
 /** Milliseconds that users have to unseal servers, or to restart external ones. Backups are paused until then. */
-const USER_TIMEOUT = 24 * 60 * 60_000;
+const USER_TIMEOUT_MS = 24 * 60 * 60_000;
 
 /** Transient failures, such as those of a cluster that has just started or of a busy API server. */
 const TRANSIENT: ReadonlySet<string> = new Set([
@@ -38,25 +38,25 @@ const INCONCLUSIVE: ReadonlySet<string> = new Set([
 const SENDING = 'verifying the backup once more and sending it to the leader';
 
 /** Status messages for the Jobs that run before the data is replaced. */
-const PREPARATIONS: Readonly<Record<Purpose, string>> = {
+const PREPARATIONS: Readonly<Record<JobPurpose, string>> = {
   check: 'verifying the backup',
   audit: 'reading the audit devices of the backup',
   isolation: 'checking that the members are isolated',
   snapshot: 'backing up the current data',
   restore: SENDING,
 };
-const preparing = ({ due = 'restore' }: Observed): string => PREPARATIONS[due];
+const preparing = ({ due = 'restore' }: RestoreObservation): string => PREPARATIONS[due];
 const always = (): boolean => true;
 
 /** What a restore waits for before it changes anything. */
-function obstacleIn({ absence, obstacle, failure }: Observed): string | undefined {
+function obstacleIn({ absence, obstacle, failure }: RestoreObservation): string | undefined {
   const transient = failure && TRANSIENT.has(failure.code) ? sentence(failure) : undefined;
   return absence ?? obstacle ?? transient;
 }
 
-const blocked = (seen: Observed): boolean => obstacleIn(seen) !== undefined;
-const reportOf = ({ job }: Observed): Outcome['report'] => job?.outcome?.report;
-const verifiedBackup = (seen: Observed): VerifiedBackup => {
+const blocked = (seen: RestoreObservation): boolean => obstacleIn(seen) !== undefined;
+const reportOf = ({ job }: RestoreObservation): JobOutcome['report'] => job?.outcome?.report;
+const verifiedBackup = (seen: RestoreObservation): VerifiedBackup => {
   const { key, sealKeyId, rootSealKeyId, sealType } = reportOf(seen)?.verified ?? {};
   const fit = fitIn(seen);
   return {
@@ -68,19 +68,19 @@ const verifiedBackup = (seen: Observed): VerifiedBackup => {
     steps: fit.fits && fit.steps.length > 0 ? fit.steps : undefined,
   };
 };
-const causeOf = ({ job }: Observed): string | undefined =>
+const causeOf = ({ job }: RestoreObservation): string | undefined =>
   job?.outcome?.failure && sentence(job.outcome.failure);
-const during = (what: string, { job }: Observed): string =>
+const during = (what: string, { job }: RestoreObservation): string =>
   job?.problem === undefined ? what : `${what}; Job ${job.name} has not started: ${job.problem}`;
 
-const lostCluster = ({ restore }: Observed): string =>
+const lostCluster = ({ restore }: RestoreObservation): string =>
   `the OpenBaoCluster ${restore.spec?.cluster ?? ''} that this restore was for has been deleted`;
 
 /** Rows that fail or delay a restore before the data is touched. */
 const BEFORE_THE_START: readonly Row[] = [
   { when: ({ hasLostCluster }) => hasLostCluster === true, next: 'Failed', message: lostCluster },
   {
-    when: (seen) => blocked(seen) && seen.elapsed > START_TIMEOUT,
+    when: (seen) => blocked(seen) && seen.elapsed > START_TIMEOUT_MS,
     next: 'Failed',
     message: (seen) => `could not start within an hour: ${obstacleIn(seen) ?? ''}`,
   },
@@ -93,11 +93,13 @@ const BEFORE_THE_START: readonly Row[] = [
   },
 ];
 
-const isLost = ({ job }: Observed): boolean => job !== undefined && job.job === undefined;
-const isDeleted = ({ restore }: Observed): boolean => restore.metadata.deletionTimestamp !== undefined;
-const isRunning = (seen: Observed): boolean => !isLost(seen) && seen.job?.outcome === undefined;
-const isRestarting = ({ restart, kept }: Observed): boolean => restart !== undefined && kept === undefined;
-const restarting = ({ restart, kept }: Observed): string | undefined =>
+const isLost = ({ job }: RestoreObservation): boolean => job !== undefined && job.job === undefined;
+const isDeleted = ({ restore }: RestoreObservation): boolean =>
+  restore.metadata.deletionTimestamp !== undefined;
+const isRunning = (seen: RestoreObservation): boolean => !isLost(seen) && seen.job?.outcome === undefined;
+const isRestarting = ({ restart, kept }: RestoreObservation): boolean =>
+  restart !== undefined && kept === undefined;
+const restarting = ({ restart, kept }: RestoreObservation): string | undefined =>
   kept ?? (restart && `${restart.pod} is restarting`);
 
 /** Rows that apply until the restore Job has ended. */
@@ -109,7 +111,7 @@ const UNTIL_THE_RUN_ENDS: readonly Row[] = [
       `${lostCluster(seen)}. The restore had started: volumes that were kept may have either data`,
   },
   {
-    when: ({ absence, elapsed }) => absence !== undefined && elapsed > START_TIMEOUT,
+    when: ({ absence, elapsed }) => absence !== undefined && elapsed > START_TIMEOUT_MS,
     next: 'Unknown',
     message: ({ absence = '' }) => `the restore had started, and its result cannot be checked: ${absence}`,
   },
@@ -153,12 +155,12 @@ const UNTIL_THE_RUN_ENDS: readonly Row[] = [
 ];
 
 /** Whether the restore Job has ended, so that the result has to be read from the members. */
-export function isOver(seen: Observed): boolean {
+export function isOver(seen: RestoreObservation): boolean {
   return !UNTIL_THE_RUN_ENDS.some(({ when }) => when(seen));
 }
 
-const backupOf = ({ restore }: Observed): string => restore.status?.key ?? 'the backup';
-const doubtIn = (seen: Observed): string | undefined =>
+const backupOf = ({ restore }: RestoreObservation): string => restore.status?.key ?? 'the backup';
+const doubtIn = (seen: RestoreObservation): string | undefined =>
   isLost(seen) ? `Job ${seen.job?.name ?? ''} was deleted` : causeOf(seen);
 
 /**
@@ -253,12 +255,12 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
         `the OpenBaoRestore was deleted, and the restore is not complete: ${userTask}`,
     },
     {
-      when: ({ userTask, elapsed }) => userTask !== undefined && elapsed <= USER_TIMEOUT,
+      when: ({ userTask, elapsed }) => userTask !== undefined && elapsed <= USER_TIMEOUT_MS,
       message: ({ userTask = '' }) => userTask,
       keep: ({ isTaskUnknown }) => (isTaskUnknown ? {} : { waitingForUser: true }),
     },
     {
-      when: ({ failure, elapsed }) => failure !== undefined && elapsed <= APPLY_DELAY,
+      when: ({ failure, elapsed }) => failure !== undefined && elapsed <= APPLY_DELAY_MS,
       message: ({ failure }) => failure?.message ?? '',
     },
     {
@@ -267,13 +269,13 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       message: (seen) => doubtIn(seen) ?? seen.failure?.message ?? '',
     },
     {
-      when: ({ failure, elapsed }) => failure !== undefined && elapsed > SETTLE_TIMEOUT,
+      when: ({ failure, elapsed }) => failure !== undefined && elapsed > SETTLE_TIMEOUT_MS,
       next: 'Unknown',
       message: ({ failure, restore }) =>
-        [failure && sentence(failure), notChecked(restore.status?.audit)].filter(Boolean).join('; '),
+        [failure && sentence(failure), notCheckedNote(restore.status?.audit)].filter(Boolean).join('; '),
     },
     {
-      when: ({ starting, elapsed }) => starting !== undefined && elapsed <= SETTLE_TIMEOUT,
+      when: ({ starting, elapsed }) => starting !== undefined && elapsed <= SETTLE_TIMEOUT_MS,
       message: ({ starting = '' }) => `${starting} is restarting`,
     },
     {
@@ -284,14 +286,14 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     {
       when: ({ failure }) => failure !== undefined,
       message: ({ failure, kept, restore }) =>
-        [failure?.message, kept, notChecked(restore.status?.audit)]
+        [failure?.message, kept, notCheckedNote(restore.status?.audit)]
           .filter((part) => part !== undefined)
           .join('; '),
     },
     { when: isRestarting, act: 'restart', message: (seen) => restarting(seen) ?? '' },
     // Later the cluster's own reconcile replaces that member. Backups are paused until the restore ends.
     {
-      when: ({ kept, elapsed }) => kept !== undefined && elapsed <= SETTLE_TIMEOUT,
+      when: ({ kept, elapsed }) => kept !== undefined && elapsed <= SETTLE_TIMEOUT_MS,
       message: ({ kept = '' }) => kept,
     },
     // Nothing restarts that member later, and it may still serve the old data.
@@ -321,6 +323,6 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
 
 /** The phase of a restore that has not ended. */
 export function phaseOf({ status }: Pick<OpenBaoRestore, 'status'>): keyof typeof PHASES {
-  const phase: Phase = status?.phase ?? 'Pending';
+  const phase: RestorePhase = status?.phase ?? 'Pending';
   return phase in PHASES ? (phase as keyof typeof PHASES) : 'Pending';
 }

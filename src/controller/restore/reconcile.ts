@@ -9,8 +9,8 @@ import { hasBegun, hasEnded, isEnd, OpenBaoRestores } from '../../model/restores
 import { endSidecarsOf, isKept, letGo, perform } from './act.ts';
 import { abandonJob, bind, hasLostCluster } from './binding.ts';
 import { restoreContextOf, timeInPhase, type RestoreContext } from './context.ts';
-import { factsOf, observe } from './observe.ts';
-import type { Observed } from './observed.ts';
+import { knownFacts, observeRestore } from './observe.ts';
+import type { RestoreObservation } from './observed.ts';
 import { decide, type RestoreProgress } from './decide.ts';
 import { phaseOf } from './phases.ts';
 import { serversOf } from './servers.ts';
@@ -65,8 +65,8 @@ async function continueRestore(
 }
 
 async function step(ctx: RestoreContext): Promise<RestoreProgress> {
-  const observed = await observe(ctx).catch((error: unknown) => ({ failure: expected(ctx, error) }));
-  const seen = { ...factsOf(ctx), ...observed };
+  const observed = await observeRestore(ctx).catch((error: unknown) => ({ failure: expected(ctx, error) }));
+  const seen = { ...knownFacts(ctx), ...observed };
   try {
     await endSidecarsOf(ctx, seen);
     return await actOn(ctx, seen);
@@ -87,7 +87,7 @@ function expected({ restore }: RestoreContext, error: unknown): Failure {
 }
 
 /** Performs the chosen act, and decides again if it returns new observations. */
-async function actOn(ctx: RestoreContext, seen: Observed): Promise<RestoreProgress> {
+async function actOn(ctx: RestoreContext, seen: RestoreObservation): Promise<RestoreProgress> {
   const { act, progress } = decide(seen);
   const found = act && (await perform(ctx, act, seen));
   return found === undefined ? progress : actOn(ctx, { ...seen, ...found });

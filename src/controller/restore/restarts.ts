@@ -8,12 +8,12 @@
  * Progress is read from the age of the pods, so an interrupted reconcile loses nothing.
  */
 import type { ServerState } from '../../openbao/state.ts';
-import { observeMembers, serverOf, type Member } from '../../model/members.ts';
+import { observeMembers, serverContainerStatus, type Member } from '../../model/members.ts';
 import { memberNames } from '../../model/names.ts';
 import { isObserved } from '../model/rollout.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
 import { phaseStart, type RestoreReadContext } from './context.ts';
-import type { Observed } from './observed.ts';
+import type { RestoreObservation } from './observed.ts';
 
 /** The members by whether their pod was created before or in the current phase. */
 function membersOf({
@@ -64,7 +64,7 @@ export function memberThatCannotLead(
 }
 
 /** The next of the unsealed members to restart: one at a time, and the leader last. */
-export async function nextRestart(ctx: RestoreReadContext): Promise<Partial<Observed>> {
+export async function nextRestart(ctx: RestoreReadContext): Promise<Partial<RestoreObservation>> {
   const { old, restarted } = membersOf(ctx);
   const starting = restarted.find(({ serves }) => !serves)?.pod;
   const restart = old.find(({ leaving }) => leaving) ?? old.find(({ active }) => !active) ?? old[0];
@@ -74,7 +74,10 @@ export async function nextRestart(ctx: RestoreReadContext): Promise<Partial<Obse
 }
 
 /** After a forced restore a member can keep serving with the root key in its memory, although it could not unseal again. */
-async function checkForcedRestart(ctx: RestoreReadContext, restart: Member): Promise<Partial<Observed>> {
+async function checkForcedRestart(
+  ctx: RestoreReadContext,
+  restart: Member,
+): Promise<Partial<RestoreObservation>> {
   const needed = ctx.restore.status?.sealKeyId;
   const configured = await readSealKeyIds(ctx);
   // With an unknown key, the first standby is the test. Never risk the only member.
@@ -100,6 +103,9 @@ export function mayBeSplit(
   const sent = new Date(restore.status?.startTime ?? phaseStart(restore));
   return memberNames(names.members, states.length).some((name) => {
     const pod = operator.pods.get(`${names.namespace}/${name}`);
-    return pod && new Date(serverOf(pod)?.state?.running?.startedAt ?? pod.metadata.creationTimestamp) > sent;
+    return (
+      pod &&
+      new Date(serverContainerStatus(pod)?.state?.running?.startedAt ?? pod.metadata.creationTimestamp) > sent
+    );
   });
 }

@@ -1,6 +1,6 @@
 import type { RestoreStatus } from '../../api/restore.ts';
-import type { Phase } from '../../model/restores.ts';
-import type { Observed } from './observed.ts';
+import type { RestorePhase } from '../../model/restores.ts';
+import type { RestoreObservation } from './observed.ts';
 
 /**
  * What can be done in a step:
@@ -22,15 +22,15 @@ export type VerifiedBackup = Pick<
 
 /** One row of the table in `phases.ts`: the first matching row of a phase decides. */
 export interface Row {
-  readonly when: (seen: Observed) => boolean;
+  readonly when: (seen: RestoreObservation) => boolean;
   readonly act?: Act;
   /** The next phase; unchanged by default. */
-  readonly next?: Phase;
+  readonly next?: RestorePhase;
   /** The status message. For `Failed` it is only the cause. */
-  readonly message: (seen: Observed) => string;
+  readonly message: (seen: RestoreObservation) => string;
   /** Further status fields. */
   readonly keep?: (
-    seen: Observed,
+    seen: RestoreObservation,
   ) => Pick<
     RestoreStatus,
     | keyof VerifiedBackup
@@ -45,4 +45,4 @@ export interface Row {
 }
 
 /** Milliseconds that a restore waits for its cluster, or for OpenBao. Starting a day late would surprise users. */
-export const START_TIMEOUT = 60 * 60_000;
+export const START_TIMEOUT_MS = 60 * 60_000;

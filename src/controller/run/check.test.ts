@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { Stored } from '../../kube/object.ts';
-import { judge } from './check.ts';
+import { evaluateClusters } from './check.ts';
 
 const ready = (status: 'True' | 'False', message: string): ClusterStatus => ({
   conditions: [
@@ -21,7 +21,7 @@ function judged(status: ClusterStatus): [string, string | undefined] {
     metadata: { ...metadata, creationTimestamp: '2026-06-01T00:00:00Z' },
   };
   try {
-    judge([cluster], (line) => lines.push(line));
+    evaluateClusters([cluster], (line) => lines.push(line));
     return [lines.join(), undefined];
   } catch (error) {
     return [lines.join(), (error as { code: string }).code];

@@ -2,7 +2,7 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { findCondition } from '../../api/condition.ts';
 import { Failure } from '../../base/failure.ts';
 import { KubeClient } from '../../kube/client.ts';
-import { connect } from '../../kube/connect.ts';
+import { connectToKubernetes } from '../../kube/connect.ts';
 import { keyOf, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { watchedNamespaces } from '../model/settings.ts';
@@ -17,18 +17,21 @@ export async function checkClusters(
   log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const client = new KubeClient(await connect(env), { agent: 'openbao-operator-check' });
+  const client = new KubeClient(await connectToKubernetes(env), { agent: 'openbao-operator-check' });
   try {
     const namespaces = watchedNamespaces(env) ?? [undefined];
     const lists = namespaces.map((namespace) => client.list(OpenBaoClusters, { namespace }, signal));
-    judge((await Promise.all(lists)).flat(), log);
+    evaluateClusters((await Promise.all(lists)).flat(), log);
   } finally {
     client.close();
   }
 }
 
 /** What {@link checkClusters} does with what it finds. */
-export function judge(clusters: readonly Stored<OpenBaoCluster>[], log: (line: string) => void): void {
+export function evaluateClusters(
+  clusters: readonly Stored<OpenBaoCluster>[],
+  log: (line: string) => void,
+): void {
   if (clusters.length === 0) log('The operator is running. There is no OpenBaoCluster yet.');
   const problems = clusters.map((cluster) => {
     const problem = problemOf(cluster);

@@ -1,4 +1,4 @@
-import type { Source } from '../../kube/controller.ts';
+import type { WatchSource } from '../../kube/controller.ts';
 import type { Key } from '../../kube/object.ts';
 
 /**
@@ -7,10 +7,10 @@ import type { Key } from '../../kube/object.ts';
  * @param round must not reject
  */
 export function polling(
-  synced: Source['synced'],
+  synced: WatchSource['synced'],
   interval: number,
   round: (add: (key: Key) => void, signal: AbortSignal) => Promise<void>,
-): Source {
+): WatchSource {
   return {
     synced,
     feed(add) {

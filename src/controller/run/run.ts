@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { Applier, ownerCheck } from '../../kube/apply.ts';
 import { KubeClient } from '../../kube/client.ts';
-import { connect } from '../../kube/connect.ts';
+import { connectToKubernetes } from '../../kube/connect.ts';
 import { runController } from '../../kube/controller.ts';
 import { WatchedNamespaces } from '../../kube/watched-namespaces.ts';
 import { EventRecorder } from '../../kube/events.ts';
@@ -61,7 +61,7 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
   const namespaces = watchedNamespaces(env);
   const instance = env.POD_NAME ?? 'openbao-operator';
   const metrics = createMetrics();
-  const client = new KubeClient(await connect(env), { agent: 'openbao-operator', metrics });
+  const client = new KubeClient(await connectToKubernetes(env), { agent: 'openbao-operator', metrics });
   const watch = <T extends KubeObject>(kind: Kind<T>, labels: string): Informer<T> =>
     new Informer(client, kind, { namespaces: [], log, labels });
 

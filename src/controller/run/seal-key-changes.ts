@@ -1,5 +1,5 @@
 import { isExternal, specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
-import type { Source } from '../../kube/controller.ts';
+import type { WatchSource } from '../../kube/controller.ts';
 import { Secret } from '../../kube/kinds.ts';
 import { keyOf, type Key, type Stored } from '../../kube/object.ts';
 import { namesOf } from '../../model/names.ts';
@@ -7,7 +7,7 @@ import type { Operator } from '../model/operator.ts';
 import { polling } from './polling.ts';
 
 /** Milliseconds between two reads of a seal key's Secret: the time for which conditions may miss its loss. */
-const POLL_INTERVAL = 60_000;
+const POLL_INTERVAL_MS = 60_000;
 
 type Poller = Pick<Operator, 'client' | 'clusters' | 'log'>;
 
@@ -15,9 +15,9 @@ type Poller = Pick<Operator, 'client' | 'clusters' | 'log'>;
  * Reports clusters whose static seal key was deleted, replaced or put back. It polls, since a watch would need the permission to
  * list all Secrets. The first poll of a cluster reports it too: the Secret may have changed since its last reconcile.
  */
-export function sealKeyChanges(operator: Poller): Source {
+export function sealKeyChanges(operator: Poller): WatchSource {
   let versions: ReadonlyMap<Key, string> = new Map();
-  return polling(operator.clusters.synced, POLL_INTERVAL, async (add, signal) => {
+  return polling(operator.clusters.synced, POLL_INTERVAL_MS, async (add, signal) => {
     versions = await poll(operator, versions, add, signal);
   });
 }

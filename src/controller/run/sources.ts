@@ -1,5 +1,5 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { owns, reconciles, watches, type Source } from '../../kube/controller.ts';
+import { owns, reconciles, watches, type WatchSource } from '../../kube/controller.ts';
 import type { Informer } from '../../kube/informer.ts';
 import { type Key, type KubeObject, keyOf, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
@@ -20,13 +20,13 @@ import {
 import { sealKeyChanges } from './seal-key-changes.ts';
 
 /** Milliseconds for which changes are collected: a pod, its Job and its StatefulSet change together. */
-const BATCH_WINDOW = 250;
+const BATCH_WINDOW_MS = 250;
 
 /**
  * The changes that start the reconcile of a cluster.
  * @param applied informers for the objects that clusters own, except StatefulSets
  */
-export function clusterSource(operator: Operator, applied: readonly Informer<KubeObject>[]): Source {
+export function clusterSource(operator: Operator, applied: readonly Informer<KubeObject>[]): WatchSource {
   const { clusters, statefulSets, pods, jobs, claims, restores } = operator;
   return batched([
     reconciles(clusters, ofCluster),
@@ -42,7 +42,7 @@ export function clusterSource(operator: Operator, applied: readonly Informer<Kub
 }
 
 /** The changes that start the reconcile of a restore. One that has not ended is also polled, so a missed change only delays it. */
-export function restoreSources(operator: Operator): Source[] {
+export function restoreSources(operator: Operator): WatchSource[] {
   const { restores, jobs, clusters } = operator;
   const pendingRestores = ({ metadata: { namespace, name } }: Stored<OpenBaoCluster>): Key[] =>
     restoresOf(operator, { namespace, cluster: name }).map(({ metadata }) => keyOf(metadata));
@@ -53,8 +53,8 @@ export function restoreSources(operator: Operator): Source[] {
   ];
 }
 
-/** Joins sources into one that reports a key {@link BATCH_WINDOW} after its first change, once for all changes until then. */
-export function batched(sources: readonly Source[]): Source {
+/** Joins sources into one that reports a key {@link BATCH_WINDOW_MS} after its first change, once for all changes until then. */
+export function batched(sources: readonly WatchSource[]): WatchSource {
   return {
     synced: Promise.all(sources.map(({ synced }) => synced)).then(() => undefined),
     feed(add) {
@@ -64,7 +64,7 @@ export function batched(sources: readonly Source[]): Source {
         add(key);
       };
       const collect = (key: Key): void => {
-        if (!timers.has(key)) timers.set(key, setTimeout(flush, BATCH_WINDOW, key));
+        if (!timers.has(key)) timers.set(key, setTimeout(flush, BATCH_WINDOW_MS, key));
       };
       const stops = sources.map(({ feed }) => feed(collect));
       return () => {

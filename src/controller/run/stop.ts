@@ -2,7 +2,7 @@ import { requireVariable } from '../../base/environment.ts';
 import { messageOf } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
 import { KubeClient } from '../../kube/client.ts';
-import { connect } from '../../kube/connect.ts';
+import { connectToKubernetes } from '../../kube/connect.ts';
 import { Deployment, Lease } from '../../kube/kinds.ts';
 import type { Ref } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
@@ -10,7 +10,7 @@ import { releaseCluster } from '../cluster/deletion.ts';
 import { LEASE, watchedNamespaces } from '../model/settings.ts';
 
 /** Milliseconds that Kubernetes gives the operator to end, and some more. */
-const STOP_TIMEOUT = 40_000;
+const STOP_TIMEOUT_MS = 40_000;
 
 /**
  * Stops the operator and waits until it has resumed all suspended backups: `helm uninstall` removes its permissions together with it.
@@ -24,12 +24,12 @@ export async function stopOperator(
 ): Promise<void> {
   const namespace = requireVariable(env, 'POD_NAMESPACE');
   const deployment = { namespace, name: requireVariable(env, 'OPERATOR_DEPLOYMENT') };
-  const client = new KubeClient(await connect(env), { agent: 'openbao-operator-stop' });
+  const client = new KubeClient(await connectToKubernetes(env), { agent: 'openbao-operator-stop' });
   try {
     const result = await scaleDownOperator(
       client,
       deployment,
-      AbortSignal.any([signal, AbortSignal.timeout(STOP_TIMEOUT)]),
+      AbortSignal.any([signal, AbortSignal.timeout(STOP_TIMEOUT_MS)]),
     );
     log(result);
     if (result !== NOT_BY_HELM) await releaseClusters(client, watchedNamespaces(env), signal);

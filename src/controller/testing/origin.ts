@@ -9,7 +9,7 @@ import {
   OPERATOR_ROLE,
   rolePath,
 } from '../openbao/operator-login.ts';
-import { EMERGENCY, grantRequests, ROTATION } from '../openbao/privileges.ts';
+import { EMERGENCY, grantRequests, ROTATION_PRIVILEGE } from '../openbao/privileges.ts';
 
 /** The ServiceAccount with which the operator of a test logs in. */
 export const LOGIN_ACCOUNT = { namespace: 'openbao-system', name: 'operator-login' };
@@ -45,7 +45,7 @@ function operatorLogins({ sealKey = 'key', released, source = 'team/bao' }: Orig
   const { namespace, name: account } = LOGIN_ACCOUNT;
   const identity = { account, namespace, audience: `openbao.org/${source}`, kubernetesCa: '' };
   const key = sealKey === null ? undefined : Buffer.from(sealKey);
-  const privileges = released ? [] : [...(key ? [ROTATION] : []), EMERGENCY];
+  const privileges = released ? [] : [...(key ? [ROTATION_PRIVILEGE] : []), EMERGENCY];
   const grants = privileges.flatMap((privilege) => grantRequests(identity, privilege));
   return firstLoginRequests(identity, key, grants);
 }

@@ -12,7 +12,7 @@ import { isToleratedDrop, lossMetrics, type LossMetrics } from './loss-metrics.t
 import { secondsOf, type CommandMetrics, type ConditionLabels, type MetricValues } from './metric-values.ts';
 
 /** Milliseconds after its due time from which a run counts as late. */
-const GRACE = 60 * 60_000;
+const GRACE_MS = 60 * 60_000;
 
 /** The metrics of `backup`. */
 export const BACKUP_METRICS: CommandMetrics = {
@@ -67,7 +67,7 @@ function describeLoss(values: MetricValues, { accounted, oldest, lastLoss }: Los
 function describeRun(values: MetricValues, { now, data, failure }: EndedRun, settings: Settings): void {
   const { interval = parseDuration(SETTINGS.interval.default, '--interval') } = settings;
   values.set('openbao_backup_last_run_timestamp_seconds', secondsOf(now));
-  values.set('openbao_backup_expected_timestamp_seconds', secondsOf(now) + (interval + GRACE) / 1_000);
+  values.set('openbao_backup_expected_timestamp_seconds', secondsOf(now) + (interval + GRACE_MS) / 1_000);
   // As in the operator, a run that only could not delete old backups counts as one failure.
   const failures = data?.backup ? Number(failure !== undefined) : runsWithoutBackup(values) + 1;
   values.set('openbao_backup_consecutive_failures', failures, { cause: failure?.code ?? '' });

@@ -30,7 +30,7 @@ export const WITHOUT_MANIFEST: CommandOption = {
 export const LATEST_SETTINGS = ['origin', 'acceptedBackup'] as const satisfies SettingName[];
 
 /** The backup that a command line names. */
-export function selectorOf({ argument, options, settings, now, log }: CommandInput): BackupQuery {
+export function backupSelectorOf({ argument, options, settings, now, log }: CommandInput): BackupQuery {
   const before = typeof options.before === 'string' ? parseTime(options.before, '--before') : undefined;
   if (before !== undefined && argument !== LATEST) {
     throw new Failure('config', '--before works only with latest, but a backup or a file is named', {

@@ -10,7 +10,7 @@ import { shortId } from '../../archive/short-id.ts';
 import { stateEntry } from '../../archive/testing/entries.ts';
 import { pack, snapshotFiles, sumsOf } from '../../archive/testing/generate.ts';
 import { backup, LOCATION, NOW } from '../testing/backups.ts';
-import { factsOf, openSource, selectFrom } from './backup-source.ts';
+import { readBackupFacts, openSource, selectFrom } from './backup-source.ts';
 import type { CommandInput } from './command.ts';
 import { listCommand } from './commands/list.ts';
 import { verifyCommand } from './commands/verify.ts';
@@ -149,7 +149,7 @@ test('a snapshot that was gzipped again is read as it was, and both layers are v
 async function factsOfFile(bytes: Buffer) {
   const input = inputFor(write('any.snap', bytes));
   await using source = await openSource(input);
-  return await factsOf(source, await selectFrom(source, input.signal), input.signal);
+  return await readBackupFacts(source, await selectFrom(source, input.signal), input.signal);
 }
 
 test('time, size and seal are read from a snapshot that OpenBao saved', async () => {

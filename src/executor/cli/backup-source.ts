@@ -11,12 +11,12 @@ import { isShortId } from '../../archive/short-id.ts';
 import { hasStore, openRepository } from '../config/repository.ts';
 import { missingSetting } from '../config/settings.ts';
 import { readSnapshotFacts } from '../inspect/snapshot-facts.ts';
-import type { SandboxCandidate } from '../operations/open-backup.ts';
+import type { SearchedBackup } from '../operations/open-backup.ts';
 import { resolveShortId } from '../repository/find-by-id.ts';
 import type { Repository } from '../repository/repository.ts';
 import { LATEST, selectBackup, type BackupQuery, type ResolvedBackup } from '../repository/select.ts';
 import { fileReader, selectFile, unwrapping, type SnapshotReader } from '../repository/snapshot-reader.ts';
-import { selectorOf } from './backup-selector.ts';
+import { backupSelectorOf } from './backup-selector.ts';
 import type { CommandInput } from './command.ts';
 
 /** Where the backup that a command line names is read from: a store, or a file on this machine. */
@@ -34,7 +34,7 @@ export interface BackupSource extends AsyncDisposable {
  */
 export async function openSource(input: CommandInput): Promise<BackupSource> {
   const { argument, settings } = input;
-  const selector = selectorOf(input);
+  const selector = backupSelectorOf(input);
   const file = {
     selector,
     reader: fileReader(),
@@ -124,7 +124,7 @@ export function selectFrom(
 }
 
 /** The manifest of a backup, or else what its beginning shows. */
-export async function factsOf(
+export async function readBackupFacts(
   { reader }: BackupSource,
   { key, manifest }: ResolvedBackup,
   signal: AbortSignal,
@@ -142,11 +142,12 @@ export async function factsOf(
  */
 export async function* candidatesOf(
   source: BackupSource,
-  inRepository: (repository: Repository) => AsyncIterable<SandboxCandidate>,
+  inRepository: (repository: Repository) => AsyncIterable<SearchedBackup>,
   signal: AbortSignal,
-): AsyncGenerator<SandboxCandidate> {
+): AsyncGenerator<SearchedBackup> {
   const { repository, selector } = source;
   if (repository !== undefined && (selector.wanted === LATEST || !selector.withoutManifest))
     yield* inRepository(repository);
-  else yield { manifest: await factsOf(source, await selectFrom(source, signal), signal), skipped: [] };
+  else
+    yield { manifest: await readBackupFacts(source, await selectFrom(source, signal), signal), skipped: [] };
 }

@@ -1,7 +1,7 @@
 import { Option, type Command as Program } from 'commander';
 import { SETTINGS, type Setting, type SettingName } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
-import { addTopics, explain, HELP_LAYOUT, IN_TOPIC } from '../../base/help.ts';
+import { addTopics, addHelp, HELP_LAYOUT, IN_TOPIC } from '../../base/help.ts';
 import { isMeantAsRule, nearestTo } from '../config/misspelt-settings.ts';
 import type { GivenFlags } from '../config/settings.ts';
 import { camelCase } from './command-words.ts';
@@ -39,7 +39,7 @@ export function describeProgram(program: Program): Program {
     .helpCommand('help [name]', 'show the help of a command or a topic')
     .exitOverride();
   addTopics(program, topics);
-  return explain(program, {
+  return addHelp(program, {
     details:
       'Every flag with a [VARIABLE] in its help can be given as that variable, or in the file of --config.',
     examples: [
@@ -67,7 +67,7 @@ export function addCommand(
     ({ settings }) => settings.filter((each) => names.includes(each)).length > 1,
   );
   const sub = program.command(name, { hidden: isHidden }).description(summary);
-  explain(sub, { details, examples, topics: [...topics, EXIT_CODES] });
+  addHelp(sub, { details, examples, topics: [...topics, EXIT_CODES] });
   if (argument !== undefined)
     sub.argument(ARGUMENT_NAMES[argument.kind], argument.description, argument.default);
   const takesBackup = argument?.kind === 'backup';

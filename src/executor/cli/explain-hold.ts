@@ -56,13 +56,13 @@ export function explainKeptLosses(
   flags: GivenFlags = {},
 ): Words[] {
   if (kept === undefined) return [];
-  const losses = describeLosses(kept, (older) => compareCommand(older, newest, settings, flags));
+  const losses = describeLosses(kept, (older) => compareCommandLine(older, newest, settings, flags));
   return [words`The newest backup lacks data, whose last backups are kept for a time:\n${losses}`];
 }
 
 /** The lines of all that accepting a backup gives up, with the commands that name the paths. */
 export function listGivenUp(hold: Hold, settings: Settings, flags: GivenFlags): Words {
-  const losses = describeLosses(hold, (older) => compareCommand(older, hold.key, settings, flags));
+  const losses = describeLosses(hold, (older) => compareCommandLine(older, hold.key, settings, flags));
   return words`  Accepting backup ${nameOf(hold.key)} gives up:\n${losses}`;
 }
 
@@ -79,7 +79,12 @@ function howToGetBack({ reason, lastGood, key, losses }: Hold): string {
  * The command that names the paths in which an older backup differs from the newest.
  * @param older its ID or name
  */
-export function compareCommand(older: string, newest: string, settings: Settings, flags: GivenFlags): string {
+export function compareCommandLine(
+  older: string,
+  newest: string,
+  settings: Settings,
+  flags: GivenFlags,
+): string {
   const { jobName, sealFile, namespace = 'default', cluster = '' } = settings;
   const names = [older, nameOf(newest)].map(shellWord);
   if (jobName !== undefined)

@@ -3,14 +3,14 @@ import type { Settings } from '../../api/settings.ts';
 import { tonedLabel, type Failure } from '../../base/failure.ts';
 import { renderFor } from '../../base/terminal.ts';
 import { causesOf } from '../../base/verbose.ts';
-import { isAlarming, joinWords, words, type Reader, type Words } from '../../base/words.ts';
+import { isAlarming, joinWords, words, type Audience, type Words } from '../../base/words.ts';
 import type { CommandResult } from './command.ts';
 import { Progress } from './progress.ts';
 
 /** How a run prints. */
 export interface OutputOptions {
   readonly settings: Settings;
-  readonly reader: Reader;
+  readonly reader: Audience;
   /** Whether the command may ask a question, whose facts `--quiet` must not hide. */
   readonly mayAsk: boolean;
 }
@@ -21,7 +21,7 @@ export class Output {
   readonly #stderr: NodeJS.WriteStream;
   readonly #progress: Progress;
   readonly #settings: Settings;
-  readonly #reader: Reader;
+  readonly #reader: Audience;
   readonly #isQuiet: boolean;
 
   constructor(

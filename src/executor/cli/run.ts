@@ -8,7 +8,7 @@ import { asFailure, describeFailure, Failure } from '../../base/failure.ts';
 import { withoutToken } from '../../base/named-file.ts';
 import { withoutPassword } from '../../base/urls.ts';
 import { traceRequests } from '../../base/verbose.ts';
-import { warning, words, type Reader, type Words } from '../../base/words.ts';
+import { warning, words, type Audience, type Words } from '../../base/words.ts';
 import { isShortId } from '../../archive/short-id.ts';
 import { JOB_READER, machineReader } from '../config/reader.ts';
 import { readSettings, type GivenFlags, type GivenSettings, type GivenText } from '../config/settings.ts';
@@ -67,7 +67,7 @@ function readerOf(
   { jobName, config }: Settings,
   texts: readonly [SettingName, GivenText][],
   to: string | undefined,
-): Reader {
+): Audience {
   if (jobName !== undefined) return JOB_READER;
   const sources = Object.fromEntries(texts.map(([name, { source }]) => [name, source]));
   return machineReader({ sources, config, to });

@@ -8,7 +8,7 @@ import { BACKUP_KINDS, type BackupKind } from '../../archive/keys.ts';
  * so this is only a label.
  * @param name of the setting, for the error
  */
-export function kindOf(settings: Settings, name: Words = flag('kind')): BackupKind {
+export function backupKindOf(settings: Settings, name: Words = flag('kind')): BackupKind {
   const { kind, cluster = '', jobName = '' } = settings;
   const made = jobName.startsWith(`${cluster}-backup-`) ? jobName.slice(`${cluster}-backup-`.length) : '';
   if (kind === undefined) return /^\d{8,}$/.test(made) ? 'scheduled' : 'manual';

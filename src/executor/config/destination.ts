@@ -66,13 +66,13 @@ function problemOf(source: Settings, destination: Settings, env: NodeJS.ProcessE
   const isSourceAmbient = !hasLogin(from, source);
   try {
     const to = targetOf(destination);
-    if (isSameLocation(from, to)) return inDestination(sameLocation());
+    if (isSameLocation(from, to)) return withDestinationSettings(sameLocation());
     return (
       sharedEndpoint(to, env) ??
       (isSourceAmbient && !hasLogin(to, destination) ? sharedIdentity(from, to, env) : undefined)
     );
   } catch (error) {
-    throw inDestination(asFailure(error));
+    throw withDestinationSettings(asFailure(error));
   }
 }
 
@@ -83,7 +83,7 @@ function otherCluster(own: string): Failure {
 }
 
 /** The failure with its settings named as in the file of `--to`. A hint to set a flag or a variable would change the source. */
-export function inDestination(failure: Failure): Failure {
+export function withDestinationSettings(failure: Failure): Failure {
   const { words: message, hintWords: hint } = failure;
   return failure.with({ message: ofDestination(message), hint: hint && ofDestination(hint) });
 }

@@ -1,7 +1,7 @@
 import { SETTINGS, type SettingName } from '../../api/settings.ts';
 import { TARGET_ROWS } from '../../api/target-fields.ts';
 import { asFailure } from '../../base/failure.ts';
-import { kindOf } from './backup-kind.ts';
+import { backupKindOf } from './backup-kind.ts';
 
 /** Settings that a run can do without: none says where a backup goes, who can read it, or what is deleted. */
 const DISPENSABLE = [
@@ -54,7 +54,7 @@ export function withoutForeignVariables(env: NodeJS.ProcessEnv): UsableVariables
 function problemWith(name: (typeof DISPENSABLE)[number], text: string): string | undefined {
   const { env: variable, parse } = SETTINGS[name];
   try {
-    const value = name === 'kind' ? kindOf({ kind: text }, variable) : parse(text, variable);
+    const value = name === 'kind' ? backupKindOf({ kind: text }, variable) : parse(text, variable);
     const issue = TARGET_ROWS.find((row) => row.name === name)?.schema.safeParse(value).error?.issues[0];
     return issue && `${variable}: ${issue.message}`;
   } catch (error) {

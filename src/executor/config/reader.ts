@@ -1,14 +1,14 @@
 /** How a run's messages name its settings. */
 import { SETTINGS, type Setting, type SettingName } from '../../api/settings.ts';
-import { KUBERNETES, type Reader, type SettingRef } from '../../base/words.ts';
+import { KUBERNETES, type Audience, type SettingRef } from '../../base/words.ts';
 
 /** Where a user has written a setting. */
-export type Source = 'flag' | 'variable' | 'file';
+export type SettingSource = 'flag' | 'variable' | 'file';
 
 /** What a run was given. */
 export interface Written {
   /** Of each setting that was given. */
-  readonly sources: Partial<Record<SettingName, Source>>;
+  readonly sources: Partial<Record<SettingName, SettingSource>>;
   /** The file of `--config`. */
   readonly config?: string | undefined;
   /** The file of `copy --to`. */
@@ -30,7 +30,7 @@ function settingsOf(ref: SettingRef): typeof ENTRIES {
 const BESIDE_BUCKET: readonly SettingName[] = ['provider', 'pathPrefix'];
 
 /** The reader of a run on a machine. A setting has the name that the user wrote, or else its flag. */
-export function machineReader({ sources, config, to }: Written): Reader {
+export function machineReader({ sources, config, to }: Written): Audience {
   const nameOf = (ref: SettingRef): string => {
     const candidates = settingsOf(ref);
     const found = candidates.find(([name]) => name in sources) ?? candidates[0];
@@ -49,7 +49,7 @@ export function machineReader({ sources, config, to }: Written): Reader {
 }
 
 /** The reader of a Job. The target of a copy is not that in `spec.backup`. */
-export const JOB_READER: Reader = {
+export const JOB_READER: Audience = {
   ...KUBERNETES,
   nameInDestination: (ref) => {
     const path = settingsOf(ref)[0]?.[1].field?.replace(/^spec\.backup\./, '');

@@ -7,7 +7,7 @@ import type { Settings } from '../../api/settings.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { formatBytes } from '../../base/units.ts';
 import { byPlace, flag, words } from '../../base/words.ts';
-import type { Health } from '../../openbao/node.ts';
+import type { ServerHealth } from '../../openbao/node.ts';
 import { sideOf, type BackupFacts } from '../../archive/facts.ts';
 import { fitOf } from '../../archive/fit.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
@@ -71,7 +71,7 @@ function disabledSeal(
 }
 
 /** A sandbox has no data to lose, so it tries whatever a restore may force. */
-function requireFit(facts: BackupFacts, { product, version }: Health): void {
+function requireFit(facts: BackupFacts, { product, version }: ServerHealth): void {
   const [backup, servers] = [sideOf(facts), { product, version }];
   const fit = fitOf(backup, servers, { isForced: true });
   if (fit.fits) return;

@@ -26,7 +26,7 @@ interface ServerFile {
 const REQUEST_TIMEOUT = 10_000;
 
 /** What {@link clusterAccess} needs besides the settings. */
-export interface ServerInput {
+export interface ClusterAccessInput {
   readonly env: NodeJS.ProcessEnv;
   /** Gets a warning for each variable of `bao` that is not obeyed. */
   readonly log: (line: Words) => void;
@@ -38,7 +38,7 @@ export interface ServerInput {
  * How the OpenBao servers are reached: by the settings, and where they are silent, as `bao` or `vault` would in this environment.
  * @throws {Failure} `config`
  */
-export function clusterAccess(settings: RunSettings, input: ServerInput): ClusterAccess {
+export function clusterAccess(settings: RunSettings, input: ClusterAccessInput): ClusterAccess {
   const warn: Warn = (line) => input.log(warning(line));
   const { env, others } = withoutOtherServer(settings, input.env);
   for (const line of [...unobeyedIn(env), ...others, ...unusedIn(settings, env)]) warn(line);
@@ -69,7 +69,11 @@ export function clusterAccess(settings: RunSettings, input: ServerInput): Cluste
   };
 }
 
-function requireAddresses(settings: RunSettings, { env, needsAddress }: ServerInput, warn: Warn): string[] {
+function requireAddresses(
+  settings: RunSettings,
+  { env, needsAddress }: ClusterAccessInput,
+  warn: Warn,
+): string[] {
   const { name, addresses } = addressesOf(settings, env);
   if (needsAddress === true) requireOneServer(name, env);
   if (overridesFile(settings)) {

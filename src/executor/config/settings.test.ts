@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { SETTINGS } from '../../api/settings.ts';
 import { parseDuration } from '../../base/units.ts';
 import { DEFAULT_SNAPSHOT_LIMITS } from '../../openbao/limits.ts';
-import { kindOf } from './backup-kind.ts';
+import { backupKindOf } from './backup-kind.ts';
 import { targetOf } from './repository.ts';
 import { loginCredentials } from './server-login.ts';
 import { requireSetting, readSettings } from './settings.ts';
@@ -117,7 +117,7 @@ describe('kindOf', () => {
     [{ jobName: 'manual-backup-20261218' }, 'manual'],
     [{ jobName: 'bao-backup-29433780', kind: 'pre-upgrade' }, 'pre-upgrade'],
   ])('%j is %s', (settings, kind) => {
-    expect(kindOf({ cluster: 'bao', ...settings })).toBe(kind);
+    expect(backupKindOf({ cluster: 'bao', ...settings })).toBe(kind);
   });
 });
 

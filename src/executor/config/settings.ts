@@ -5,7 +5,7 @@ import { asFailure, Failure } from '../../base/failure.ts';
 import { byPlace, words, type Words } from '../../base/words.ts';
 import type { ConfiguredSetting, ConfiguredSettings } from './config-file.ts';
 import { withoutForeignVariables } from './foreign-variables.ts';
-import type { Source } from './reader.ts';
+import type { SettingSource } from './reader.ts';
 import { ambiguousAges, checkLimitNames, requireUsableCalendar } from './retention.ts';
 import { storeConflict } from './store-conflict.ts';
 
@@ -14,7 +14,7 @@ export type GivenFlags = Readonly<Record<string, string | true | undefined>>;
 
 /** The text of a setting, and where it was given. */
 export interface GivenText extends ConfiguredSetting {
-  readonly source: Source;
+  readonly source: SettingSource;
 }
 
 /** Settings, and what the precedence of their sources hides. */

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { OTHER_ENGINES, PARTS, type Compared, type Part } from '../../api/difference.ts';
+import { OTHER_ENGINES, PARTS, type Compared, type DifferencePart } from '../../api/difference.ts';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
 import {
@@ -9,14 +9,16 @@ import {
   type MountStorage,
   type OpenedBackup,
 } from '../../archive/opened-backup.ts';
-import { KINDS, kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
+import { ITEM_KINDS, kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 import type { KvPath } from '../../recovery/kv-path.ts';
 import { changedSettings } from '../../recovery/kv-settings.ts';
 import { listItems, mountIn, type MountInBackup } from './items.ts';
 import { walkFolder } from './walk-folder.ts';
 
 /** The names in a backup, each with a short text that changes with what it stands for. */
-export interface Contents extends Readonly<Record<Part | 'password policies', Map<string, string>>> {
+export interface Contents extends Readonly<
+  Record<DifferencePart | 'password policies', Map<string, string>>
+> {
   /** The secrets of KV version 2, also deleted ones. */
   readonly histories: Map<string, SecretHistory>;
   /** The items of engines and auth methods, by the categories of {@link Compared.items}. */
@@ -41,7 +43,7 @@ interface SecretHistory {
 /** Lists everything in a backup, in all its namespaces. Values are read only to see whether they have changed. */
 export async function contentsOf(backup: OpenedBackup): Promise<Contents> {
   const parts = Object.fromEntries(PARTS.map((part) => [part, new Map()])) as Record<
-    Part,
+    DifferencePart,
     Map<string, string>
   >;
   const found = {
@@ -211,7 +213,7 @@ function compareItems(
   isCompared: (name: string) => boolean,
 ): Compared['items'] {
   const none = new Map<string, string>();
-  const differences = [...KINDS.map(({ noun }) => noun[1]), OTHER_ENGINES].map((category) => {
+  const differences = [...ITEM_KINDS.map(({ noun }) => noun[1]), OTHER_ENGINES].map((category) => {
     const all = differenceOf(
       older.items.get(category) ?? none,
       newer.items.get(category) ?? none,
@@ -227,7 +229,7 @@ function differenceOf(
   before: ReadonlyMap<string, string>,
   after: ReadonlyMap<string, string>,
   isCompared: (name: string) => boolean,
-): Compared['parts'][Part] {
+): Compared['parts'][DifferencePart] {
   const names = [...new Set([...before.keys(), ...after.keys()])].filter(isCompared).toSorted();
   return {
     added: names.filter((name) => !before.has(name)),

@@ -13,7 +13,7 @@ import {
   type SandboxAccess,
   type MountedEngines,
 } from '../../sandbox/engines.ts';
-import { takeSnapshot } from '../../sandbox/requests.ts';
+import { takeSandboxSnapshot } from '../../sandbox/requests.ts';
 import { manifestIn, type BackupFacts } from '../../archive/facts.ts';
 import type { StateSummary } from '../../archive/state.ts';
 import { verifyStream } from '../../archive/verify-stream.ts';
@@ -77,7 +77,7 @@ async function examineOpen(
     ...checkEngines(archive, mounted, examination),
     ...(expectedId === undefined ? [`whether ${clusterId} is the right cluster: there is no manifest`] : []),
   ];
-  requireSecretsKept(archive, await verifyStream(await takeSnapshot(node, token, signal)), mounted);
+  requireSecretsKept(archive, await verifyStream(await takeSandboxSnapshot(node, token, signal)), mounted);
   const canary = await findCanary(access);
   if (secret !== undefined) await requireSecret(access, { secret, namespace }, mounted.closedNamespaces);
   const found = { ...archive.contents, notTried };

@@ -9,7 +9,7 @@ import {
   type Metadata,
   type OpenedBackup,
 } from '../../archive/opened-backup.ts';
-import { locate, type Absence } from './locate.ts';
+import { locate, type NotInBackup } from './locate.ts';
 
 /** A secret in one backup. */
 export interface SecretInBackup {
@@ -27,7 +27,7 @@ const SHOWN_NAMES = 200;
  * Finds a secret in a backup, with all versions that can still be read. That may be none.
  * @param path from the root namespace, as `secretPath` returns it
  */
-export async function findSecret(backup: OpenedBackup, path: string): Promise<SecretInBackup | Absence> {
+export async function findSecret(backup: OpenedBackup, path: string): Promise<SecretInBackup | NotInBackup> {
   const located = await locate(backup, path);
   if (!('location' in located)) return located;
   const { location } = located;

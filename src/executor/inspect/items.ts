@@ -2,12 +2,12 @@
 import { isKv } from '../../api/kv-engine.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
 import type { Mount, MountStorage, TableName, OpenedBackup, Values } from '../../archive/opened-backup.ts';
-import type { Kind, Place, Source } from '../../recovery/kinds/kind.ts';
+import type { ItemKind, Place, ItemSource } from '../../recovery/kinds/kind.ts';
 import { kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 
 /** A secrets engine, an auth method or `sys/`, in a backup. */
 export interface MountInBackup extends Place {
-  /** As in {@link Kind.types}. */
+  /** As in {@link ItemKind.types}. */
   readonly type: string;
   readonly table: TableName;
   /** Its path in that table. */
@@ -17,10 +17,10 @@ export interface MountInBackup extends Place {
 
 /** An item without its content. */
 export interface ListedItem {
-  readonly kind: Kind;
+  readonly kind: ItemKind;
   /** Relative to the folder of its kind. */
   readonly name: string;
-  /** See {@link Kind.list}. Never show their values. */
+  /** See {@link ItemKind.list}. Never show their values. */
   readonly fields: Values;
 }
 
@@ -34,7 +34,7 @@ export function mountIn(namespace: string, table: TableName, [path, entry]: [str
 }
 
 /** What the kinds of a mount read. The scope of the backup must have a path in that mount. */
-export async function sourceOf(backup: OpenedBackup, mount: MountInBackup): Promise<Source> {
+export async function itemSourceOf(backup: OpenedBackup, mount: MountInBackup): Promise<ItemSource> {
   const { namespace, table, path, entry } = mount;
   const hasStorage = table === 'auth' || !(isKv(entry) || isBuiltIn(entry));
   const storage = hasStorage ? await backup.storage(namespace, table, path) : NO_STORAGE;
@@ -43,11 +43,11 @@ export async function sourceOf(backup: OpenedBackup, mount: MountInBackup): Prom
 
 /** The items of a mount, in the order of their kinds; none if no kind knows its type. */
 export async function listItems(backup: OpenedBackup, mount: MountInBackup): Promise<ListedItem[]> {
-  return kindsOf(mount.type).length === 0 ? [] : itemsIn(await sourceOf(backup, mount), mount);
+  return kindsOf(mount.type).length === 0 ? [] : itemsIn(await itemSourceOf(backup, mount), mount);
 }
 
 /** As {@link listItems}, for a caller that reads items too: kinds keep what they have parsed of a source. */
-export async function itemsIn(source: Source, { type }: MountInBackup): Promise<ListedItem[]> {
+export async function itemsIn(source: ItemSource, { type }: MountInBackup): Promise<ListedItem[]> {
   const items: ListedItem[] = [];
   for (const kind of kindsOf(type))
     for (const [name, fields] of await kind.list(source)) items.push({ kind, name, fields });

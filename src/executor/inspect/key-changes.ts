@@ -32,7 +32,7 @@ type Likeness = 'same' | 'other' | 'unknown';
 /** The keys that a restore puts back, or may put back. */
 export function keyChangesOf(sides: KeySides): KeyChanges {
   const { backup, live } = sides;
-  const isOtherCluster = isOfOtherCluster(sides);
+  const isOtherCluster = areOfDifferentClusters(sides);
   const isOtherSeal = hasOtherSealType(backup, live);
   const change = (key: KeyChange['key'], likeness: Likeness, more?: Partial<KeyChange>): KeyChange[] =>
     likeness === 'same' ? [] : [{ key, isCertain: likeness === 'other', ...more }];
@@ -67,7 +67,7 @@ export function hasSealableNamespaces({ engines }: VerifiedArchive): boolean {
 }
 
 /** Whether the IDs of the clusters differ or, for a snapshot without a manifest, the entries that have them. */
-export function isOfOtherCluster(sides: Omit<KeySides, 'isForced'>): boolean {
+export function areOfDifferentClusters(sides: Omit<KeySides, 'isForced'>): boolean {
   const [one, other] = [sides.backup.clusterId, sides.live.clusterId];
   if (one !== undefined && other !== undefined) return one !== other;
   // The same cluster writes that entry again if its name changes, so its root key has to differ too.

@@ -12,7 +12,7 @@ import {
 } from '../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { folderOf } from '../../base/paths.ts';
-import type { Kind } from '../../recovery/kinds/kind.ts';
+import type { ItemKind } from '../../recovery/kinds/kind.ts';
 import { kindsOf } from '../../recovery/kinds/kinds.ts';
 import { listItems, mountIn, type MountInBackup } from './items.ts';
 
@@ -201,7 +201,7 @@ async function namesInOther(walk: Walk, mount: MountInBackup, folder: string): P
   return folder === '' ? { lists, note: `Only ${nounsOf(kinds)} are listed there.` } : { lists };
 }
 
-function unlisted({ path }: Walk, mount: MountInBackup, kinds: readonly Kind[]): Names['failure'] {
+function unlisted({ path }: Walk, mount: MountInBackup, kinds: readonly ItemKind[]): Names['failure'] {
   const place = mount.namespace + mount.mount;
   const cause =
     kinds.length === 0
@@ -212,7 +212,7 @@ function unlisted({ path }: Walk, mount: MountInBackup, kinds: readonly Kind[]):
   return { code: 'config', message: `${path}: ${cause}`, hint };
 }
 
-function nounsOf(kinds: readonly Kind[], type: Intl.ListFormatType = 'conjunction'): string {
+function nounsOf(kinds: readonly ItemKind[], type: Intl.ListFormatType = 'conjunction'): string {
   return new Intl.ListFormat('en-GB', { type }).format(kinds.map(({ noun: [, many] }) => many));
 }
 
@@ -220,7 +220,7 @@ function nounsOf(kinds: readonly Kind[], type: Intl.ListFormatType = 'conjunctio
 async function itemLists(
   { backup }: Walk,
   mount: MountInBackup,
-  kinds: readonly Kind[],
+  kinds: readonly ItemKind[],
   folder: string,
 ): Promise<NameList[]> {
   const items = await listItems(backup, mount);

@@ -6,19 +6,19 @@ import { kindsOf } from '../../recovery/kinds/kinds.ts';
 import { mountIn, type MountInBackup } from './items.ts';
 
 /** A backup does not have what is searched. A miss has a failure if its cause is more specific than "not found". */
-export type Absence =
+export type NotInBackup =
   | { readonly miss: Partial<Miss>; readonly deletions?: Deletions; readonly mountId?: string | undefined }
   /** Its namespace is sealed or locked, so the backup may have it. */
   | { readonly closed: Required<Miss['failure']> };
 
 /** When a deleted version was written and deleted, in milliseconds. A backup still has its values. */
-export interface Deletion {
+export interface DeletedVersion {
   readonly written: number;
   readonly deleted: number;
 }
 
 /** The deleted latest versions in a folder, by relative names. */
-export type Deletions = ReadonlyMap<string, Deletion>;
+export type Deletions = ReadonlyMap<string, DeletedVersion>;
 
 /** The KV engine that serves a path. */
 export interface Located {
@@ -43,7 +43,7 @@ const BUILT_IN: Readonly<Record<string, string>> = {
  * Finds the KV engine of a path in a backup.
  * @param path from the root namespace, as `secretPath` returns it
  */
-export async function locate(backup: MountTables, path: string): Promise<Located | Absence> {
+export async function locate(backup: MountTables, path: string): Promise<Located | NotInBackup> {
   const found = await findMount(backup, path);
   if (!('mount' in found)) return found;
   const { namespace, mount, entry } = found.mount;
@@ -61,7 +61,7 @@ export async function findMount(
   backup: MountTables,
   path: string,
   namespace = '',
-): Promise<InMount | Absence> {
+): Promise<InMount | NotInBackup> {
   // `sys/policy/` is the older name of `sys/policies/acl/`.
   const folder = `${path.slice(namespace.length)}/`.replace(/^sys\/policy\//, 'sys/policies/acl/');
   const table = folder.startsWith('auth/') ? 'auth' : 'mounts';
@@ -72,7 +72,11 @@ export async function findMount(
   return table === 'auth' ? { miss: { readPath: path } } : findInChild(backup, path, namespace);
 }
 
-async function findInChild(backup: MountTables, path: string, parent: string): Promise<InMount | Absence> {
+async function findInChild(
+  backup: MountTables,
+  path: string,
+  parent: string,
+): Promise<InMount | NotInBackup> {
   const [name = '', ...others] = path.slice(parent.length).split('/');
   if (!(await backup.namespaces(parent)).includes(`${name}/`)) return { miss: {} };
   if (others.length === 0) return aboveMounts(path);
@@ -88,7 +92,7 @@ async function findInChild(backup: MountTables, path: string, parent: string): P
 export function cannotRecover(
   path: string,
   { mount: { namespace, mount, type, table, entry } }: InMount,
-): Absence {
+): NotInBackup {
   const what =
     table === 'auth'
       ? `is part of an auth method of type ${entry.type}`
@@ -105,7 +109,7 @@ export function cannotRecover(
   };
 }
 
-function aboveMounts(path: string): Absence {
+function aboveMounts(path: string): NotInBackup {
   const message = `${path}: is a namespace, or only the beginning of the path of a secrets engine`;
   const hint =
     'Name one secrets engine, or a path in it. The command browse lists what the backup has there.';

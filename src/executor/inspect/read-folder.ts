@@ -11,7 +11,7 @@ import {
   type OpenedBackup,
 } from '../../archive/opened-backup.ts';
 import { enableRequest } from './enable-request.ts';
-import { locate, type Absence, type Deletion, type Deletions, type Located } from './locate.ts';
+import { locate, type NotInBackup, type DeletedVersion, type Deletions, type Located } from './locate.ts';
 import { walkFolder } from './walk-folder.ts';
 
 /** A folder in one backup. */
@@ -32,12 +32,12 @@ export async function readFolder(
   backup: OpenedBackup,
   path: string,
   maxSize = MAX_SIZE,
-): Promise<FolderInBackup | Absence> {
+): Promise<FolderInBackup | NotInBackup> {
   const located = await locate(backup, path);
   if (!('location' in located)) return located;
   const { location } = located;
   const [secrets, fileOnly, deleted]: [FolderSecret[], FolderSecret[], string[]] = [[], [], []];
-  const deletions = new Map<string, Deletion>();
+  const deletions = new Map<string, DeletedVersion>();
   let size = 0;
   const unreadable = await walkFolder(backup, location, async (secret, name, metadata) => {
     if (size > maxSize) return;
@@ -79,7 +79,7 @@ async function readLatest(
   backup: OpenedBackup,
   secret: KvPath,
   listed: Metadata | undefined,
-): Promise<Omit<FolderSecret, 'name'> | Deletion | undefined> {
+): Promise<Omit<FolderSecret, 'name'> | DeletedVersion | undefined> {
   if (secret.engine === 1) return { metadata: {}, data: required(await backup.readPlain(secret)) };
   const stored = required(listed ?? (await backup.metadata(secret)));
   const version = stored.current_version;
@@ -117,7 +117,7 @@ function missAt(
   path: string,
   location: SecretLocation,
   isOneSecret: boolean,
-): Extract<Absence, { miss: unknown }> {
+): Extract<NotInBackup, { miss: unknown }> {
   const miss = { location, readPath: apiPath(location, 'data'), listPath: folderPath(location) };
   if (!isOneSecret) return { miss };
   const message = `${path}: is a secret, not a folder`;

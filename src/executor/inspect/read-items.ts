@@ -3,12 +3,12 @@ import type { ItemName, RecoveredItems } from '../../api/recovered-items.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
 import { UnreadableEntry, type OpenedBackup } from '../../archive/opened-backup.ts';
 import { shellWord } from '../../base/shell.ts';
-import type { Kind, Source } from '../../recovery/kinds/kind.ts';
+import type { ItemKind, ItemSource } from '../../recovery/kinds/kind.ts';
 import { kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 import { whyUnaddressable } from '../../recovery/odd-secrets.ts';
 import { enableRequest } from './enable-request.ts';
-import { isNamed, itemsIn, sourceOf, type ListedItem } from './items.ts';
-import { cannotRecover, type Absence, type InMount } from './locate.ts';
+import { isNamed, itemsIn, itemSourceOf, type ListedItem } from './items.ts';
+import { cannotRecover, type NotInBackup, type InMount } from './locate.ts';
 
 /** The contents of some items. */
 export type ItemContents = Pick<RecoveredItems, 'items' | 'unreadable'>;
@@ -41,13 +41,13 @@ export async function readItems(
   backup: OpenedBackup,
   within: InMount,
   { path, isFolder }: { readonly path: string; readonly isFolder: boolean },
-): Promise<ItemsInBackup | Absence> {
+): Promise<ItemsInBackup | NotInBackup> {
   const { mount, rest } = within;
   const kinds = kindsOf(mount.type).filter(({ folder }) => isBelow(folder, rest) || rest.startsWith(folder));
   if (kinds.length === 0) return cannotRecover(path, within);
   const whole = kinds.find(({ onlyWithMount }) => onlyWithMount !== undefined);
   if (rest !== '' && whole !== undefined) return missAt(within, path, onlyWithMount(whole, within));
-  const source = await sourceOf(backup, mount);
+  const source = await itemSourceOf(backup, mount);
   const listed = await itemsIn(source, mount);
   const named = listed.filter((item) => isNamed(item, rest));
   const below = listed.filter((item) => isBelow(pathInMount(item), rest));
@@ -75,7 +75,7 @@ function placeOf(
 }
 
 /** Reads items of one mount. A fault of one does not keep the others from being read. */
-export async function readContents(source: Source, wanted: readonly ListedItem[]): Promise<ItemContents> {
+export async function readContents(source: ItemSource, wanted: readonly ListedItem[]): Promise<ItemContents> {
   const items: ItemContents['items'][number][] = [];
   const unreadable: ItemContents['unreadable'][number][] = [];
   for (const item of wanted) {
@@ -94,7 +94,7 @@ export async function readContents(source: Source, wanted: readonly ListedItem[]
 /** What is wrong with a path, and the fix. It has no name that the user has not typed. */
 type Mistake = readonly [problem: string, hint: string];
 
-function onlyWithMount({ onlyWithMount: reason = '' }: Kind, { mount }: InMount): Mistake {
+function onlyWithMount({ onlyWithMount: reason = '' }: ItemKind, { mount }: InMount): Mistake {
   const whole = shellWord(mount.namespace + mount.mount);
   return [
     `comes back only with its whole engine: ${reason}`,
@@ -108,7 +108,7 @@ function wrongForm([named]: readonly ListedItem[], below: readonly ListedItem[])
   return ['is a folder', 'Name one entry, as browse shows them. For all of them, add --recursive.'];
 }
 
-function missAt({ mount, rest }: InMount, path: string, mistake: Mistake | undefined): Absence {
+function missAt({ mount, rest }: InMount, path: string, mistake: Mistake | undefined): NotInBackup {
   const miss =
     mistake === undefined
       ? { readPath: mount.namespace + mount.mount + rest }

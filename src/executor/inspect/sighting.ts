@@ -20,7 +20,7 @@ export interface Version {
 }
 
 /** What is at a path. */
-export interface Sighting {
+export interface PathSighting {
   /** The oldest first; none if the backup has no such secret or item. */
   readonly versions: readonly Version[];
   /** The UUID of the mount that serves the path. */
@@ -45,7 +45,7 @@ export interface Sighting {
 export async function sight(
   backup: OpenedBackup,
   path: string,
-): Promise<Sighting | { readonly closed: Miss['failure'] }> {
+): Promise<PathSighting | { readonly closed: Miss['failure'] }> {
   const found = await findMount(backup, path);
   if ('closed' in found) return found;
   if ('miss' in found) {
@@ -61,7 +61,7 @@ async function sightSecret(
   backup: OpenedBackup,
   { mount: { namespace, mount, entry }, rest: name }: InMount,
   path: string,
-): Promise<Sighting> {
+): Promise<PathSighting> {
   if (name === '') return { versions: [], refusal: folderRefusal(path) };
   const location = { namespace, mount, engine: engineOf(entry), name, mountId: entry.uuid };
   const secret = await (location.engine === 1 ? readPlain : readVersioned)(backup, location);
@@ -69,12 +69,12 @@ async function sightSecret(
   return { ...secret, location, isFolder };
 }
 
-async function readPlain(backup: OpenedBackup, secret: SecretLocation): Promise<Sighting> {
+async function readPlain(backup: OpenedBackup, secret: SecretLocation): Promise<PathSighting> {
   const values = await backup.readPlain(secret);
   return { versions: values === undefined ? [] : [{ values }] };
 }
 
-async function readVersioned(backup: OpenedBackup, secret: SecretLocation): Promise<Sighting> {
+async function readVersioned(backup: OpenedBackup, secret: SecretLocation): Promise<PathSighting> {
   const metadata = await backup.metadata(secret);
   const versions: Version[] = [];
   for (const [key, state] of Object.entries(metadata?.versions ?? {})) {
@@ -96,7 +96,11 @@ function ifDamaged(error: unknown): undefined {
   throw error;
 }
 
-async function sightItem(backup: OpenedBackup, { mount, rest }: InMount, path: string): Promise<Sighting> {
+async function sightItem(
+  backup: OpenedBackup,
+  { mount, rest }: InMount,
+  path: string,
+): Promise<PathSighting> {
   const place = mount.namespace + mount.mount;
   const readPath = place + rest;
   const kinds = kindsOf(mount.type);

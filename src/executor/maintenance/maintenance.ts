@@ -16,12 +16,12 @@ import { Unlisted } from '../repository/unlisted.ts';
 import { noteUnlisted } from '../repository/unlisted-note.ts';
 import { adoptOrphans } from './adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from './apply-plan.ts';
-import { planFor } from './plan.ts';
+import { planMaintenance } from './plan.ts';
 import { updateIndex } from './plan-checks.ts';
 import { field, words, type Words } from '../../base/words.ts';
 import { isArchiveClass } from '../../stores/store.ts';
 import { formatManifest, readManifest } from '../repository/manifest-io.ts';
-import { problemOf } from '../../archive/backup-names.ts';
+import { objectProblem } from '../../archive/backup-names.ts';
 
 /** Maintenance runs after a backup was made, and never before: a run that fails deletes nothing. */
 export interface MaintenanceInput {
@@ -115,7 +115,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     catalogue = { ...catalogue, backups };
     done.adopted.push(...adopted.map(({ key }) => key));
     done.notes.push(...catalogue.invalid, ...notes);
-    const checked = await planFor({ ...input, catalogue });
+    const checked = await planMaintenance({ ...input, catalogue });
     ({ plan, catalogue } = checked);
     done.notes.push(...checked.notes);
     const due = mayDelete(input) ? plan : { ...plan, delete: [], missingPins: [], ageInMonths: undefined };
@@ -125,7 +125,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
       { deleted: (key) => done.deleted.push(key), signal },
     );
   };
-  await requireReadable(made, signal);
+  await requireReadableManifest(made, signal);
   requireReadableClass(made, input.storageClass);
   await step('retention', retain, isGrowing);
   if (catalogue !== undefined) {
@@ -214,10 +214,14 @@ function stillListed(keys: readonly string[]): string {
 /** A run has stored a backup that a restore refuses. It is no success, and no other backup is deleted in its favour. */
 export class UnusableBackup extends Failure {
   constructor(key: string, cause: Failure, fix: Words = 'Correct the cause') {
-    super('backup-unusable', words`${key} is stored, but a restore cannot use it: ${problemOf(cause, key)}`, {
-      hint: words`Nothing was deleted. ${fix}, and back up again.`,
-      cause,
-    });
+    super(
+      'backup-unusable',
+      words`${key} is stored, but a restore cannot use it: ${objectProblem(cause, key)}`,
+      {
+        hint: words`Nothing was deleted. ${fix}, and back up again.`,
+        cause,
+      },
+    );
   }
 }
 
@@ -225,7 +229,7 @@ export class UnusableBackup extends Failure {
  * Reads the manifest of a new backup as a restore does. That takes no request, so it works with credentials that may only write.
  * @throws {UnusableBackup}
  */
-export async function requireReadable(made: BackupManifest, signal: AbortSignal): Promise<void> {
+export async function requireReadableManifest(made: BackupManifest, signal: AbortSignal): Promise<void> {
   try {
     await readManifest(() => Promise.resolve(formatManifest(made)), made.key, signal);
   } catch (error) {

@@ -7,7 +7,7 @@ import { addBackup, ago, emptyStore, NOW, repositoryIn, snapshotsIn } from '../t
 import { HOUR, signal } from '../testing/copies.ts';
 import { applyPlan } from './apply-plan.ts';
 import { runMaintenance } from './maintenance.ts';
-import { planFor } from './plan.ts';
+import { planMaintenance } from './plan.ts';
 
 const DAY = 24 * HOUR;
 
@@ -83,7 +83,7 @@ test('a run whose backup a later run has deleted leaves the rest to that one, wi
   const made = await madeIn(store, await addBackup(store, 2_000, 2));
   const repository = repositoryIn(store);
   const policy = { maxCount: 1, abandonedAfter: DAY };
-  const checked = await planFor({
+  const checked = await planMaintenance({
     repository,
     catalogue: await repository.list(signal),
     made,

@@ -3,7 +3,7 @@ import type { BackupManifest } from '../../archive/manifest.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
 import type { CheckDepth, Repository } from '../repository/repository.ts';
 import { words, type Words } from '../../base/words.ts';
-import { problemOf } from '../../archive/backup-names.ts';
+import { objectProblem } from '../../archive/backup-names.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import { asFailure } from '../../base/failure.ts';
@@ -70,7 +70,7 @@ export class PlanChecks {
     const failure = await this.#repository.check(manifest, depth, this.#signal);
     if (failure === undefined) this.#passed.add(`${depth} ${key}`);
     else if (!mayBeArchived || failure.code !== 'object-archived')
-      this.failed.set(key, problemOf(failure, key));
+      this.failed.set(key, objectProblem(failure, key));
   }
 }
 

@@ -8,7 +8,7 @@ import { readState } from '../../archive/testing/read-state.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { summarizeBackups } from '../repository/inventory.ts';
 import type { Repository } from '../repository/repository.ts';
-import { planFor, type CheckedPlan, type Planning } from './plan.ts';
+import { planMaintenance, type CheckedPlan, type Planning } from './plan.ts';
 import { applyPlan, isOnlyProtected } from './apply-plan.ts';
 import { backup, emptyStore, LOCATION, NOW, repositoryIn } from '../testing/backups.ts';
 
@@ -54,7 +54,10 @@ async function plan(
   const repository = repositoryIn(store, { ...LOCATION, pathPrefix });
   const catalogue = await repository.list(signal);
   const policy = { maxCount, abandonedAfter: DAY };
-  return { repository, ...(await planFor({ repository, catalogue, policy, now: NOW, signal, ...more })) };
+  return {
+    repository,
+    ...(await planMaintenance({ repository, catalogue, policy, now: NOW, signal, ...more })),
+  };
 }
 
 async function apply(checked: Planned): Promise<string[]> {

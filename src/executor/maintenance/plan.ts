@@ -48,7 +48,7 @@ export interface CheckedPlan {
  *
  * A backup is never deleted based on the index alone: if its manifest differs, all manifests are read and the plan is made again.
  */
-export async function planFor(planning: Planning): Promise<CheckedPlan> {
+export async function planMaintenance(planning: Planning): Promise<CheckedPlan> {
   const { repository, signal } = planning;
   const checked = await planWithChecks(planning);
   const deleted = checked.plan.delete.filter(({ newer }) => newer !== undefined).map(({ key }) => key);
@@ -56,7 +56,7 @@ export async function planFor(planning: Planning): Promise<CheckedPlan> {
   return planWithChecks({ ...planning, catalogue: await repository.list(signal) });
 }
 
-/** The plan that {@link planFor} makes if all checks pass. It reads no snapshot, and must not be carried out. */
+/** The plan that {@link planMaintenance} makes if all checks pass. It reads no snapshot, and must not be carried out. */
 export async function previewPlan(planning: Planning): Promise<RetentionPlan> {
   const recounter = new Recounter(planning.repository, planning.signal);
   await recounter.load(planning.catalogue.backups);

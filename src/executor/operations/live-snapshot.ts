@@ -4,7 +4,7 @@ import type { ClusterAccess } from '../../openbao/node.ts';
 import { readSnapshot, type SnapshotLimits } from '../../openbao/snapshot.ts';
 
 /** The servers whose data is read, and the login for that. */
-export interface LiveInput {
+export interface LiveSnapshotInput {
   readonly cluster: ClusterAccess;
   /** They need `read` on the path of snapshots. */
   readonly credentials: () => Credentials;
@@ -16,7 +16,7 @@ export interface LiveInput {
  * stored, and a reader that stops early ends the request.
  */
 export async function* liveSnapshot(
-  { cluster, credentials, limits }: LiveInput,
+  { cluster, credentials, limits }: LiveSnapshotInput,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
   await using resources = new AsyncDisposableStack();

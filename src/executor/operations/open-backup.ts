@@ -3,14 +3,14 @@ import { NeedsUnsealKeys, NO_KEYS } from '../../api/unseal-keys.ts';
 import type { VerifiedArchive } from '../../archive/archive.ts';
 import { about, nameOf, withKey } from '../../archive/backup-names.ts';
 import { requireFacts, type BackupFacts } from '../../archive/facts.ts';
-import type { OpenedBackup, Scope } from '../../archive/opened-backup.ts';
+import type { OpenedBackup, ReadScope } from '../../archive/opened-backup.ts';
 import { borrow } from '../../base/borrow.ts';
 import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
 import { words, flag, note, warning, type Words } from '../../base/words.ts';
 import type { OpenedCore } from '../../reader/core.ts';
 import { UnknownLayout, WrongKey } from '../../reader/failures.ts';
 import type { Keys } from '../../reader/keys.ts';
-import { readBackup, type BackupInput } from '../../reader/read-backup.ts';
+import { readBackup, type SnapshotToRead } from '../../reader/read-backup.ts';
 import { readPair } from '../../reader/read-pair.ts';
 import type { Sandbox } from '../../sandbox/sandbox.ts';
 import { isUnloadable } from '../../sandbox/unloadable.ts';
@@ -23,19 +23,19 @@ import { disabledSealAdvice, type SealSettings, type SettingsFor } from './open-
 export type { BackupToOpen };
 
 /** A backup to open, which need not have a manifest. */
-export interface SandboxCandidate extends Pick<BackupToTry, 'skipped'> {
+export interface SearchedBackup extends Pick<BackupToTry, 'skipped'> {
   readonly manifest: BackupFacts;
 }
 
 type Read<T> = (backup: OpenedBackup) => Promise<T>;
 
 /** Opens a backup, and closes it when `read` is done. `read` must stay within the scope, and may be called more than once. */
-export type WithBackup = <T>(manifest: BackupFacts, scope: Scope, read: Read<T>) => Promise<T>;
+export type WithBackup = <T>(manifest: BackupFacts, scope: ReadScope, read: Read<T>) => Promise<T>;
 
 /** A backup whose keys the reader has proven. */
 export interface ProvenBackup extends Pick<OpenedCore, 'keyring'> {
   readonly facts: BackupFacts;
-  readonly input: BackupInput;
+  readonly input: SnapshotToRead;
 }
 
 /** What keys that open a backup show of it. If a sandbox has tried them, `proven` is missing, and the audit devices may be. */
@@ -60,7 +60,7 @@ interface Opening extends BackupToOpen {
 }
 
 /** A backup with its keys, ready for the reader. */
-interface Unlocked extends BackupInput, FoundKeys {
+interface Unlocked extends SnapshotToRead, FoundKeys {
   readonly opening: Opening;
 }
 
@@ -90,7 +90,7 @@ export class BackupOpener {
   }
 
   /** As {@link WithBackup}. */
-  async open<T>(backup: BackupToOpen, scope: Scope, read: Read<T>): Promise<T> {
+  async open<T>(backup: BackupToOpen, scope: ReadScope, read: Read<T>): Promise<T> {
     const opening = await this.#begin(backup);
     if (scope.needsApi === true) return this.#inSandbox(opening, read, undefined);
     return this.#readerOrSandbox(
@@ -184,7 +184,7 @@ export class BackupOpener {
     return { opening, ...this.#snapshotOf(opening), ...(await this.#keys.find(opening, opening.settings)) };
   }
 
-  #snapshotOf({ facts: { key, finished: time }, reader }: BackupToOpen): Omit<BackupInput, 'keys'> {
+  #snapshotOf({ facts: { key, finished: time }, reader }: BackupToOpen): Omit<SnapshotToRead, 'keys'> {
     const chunks = async () => borrow(await reader.read(key, this.#input.signal, { borrowed: true }));
     return { key, time, chunks };
   }

@@ -1,5 +1,5 @@
 /** What opening a backup takes from the settings. */
-import type { Asking } from '../../api/unseal-keys.ts';
+import type { KeyPrompting } from '../../api/unseal-keys.ts';
 import type { BackupFacts } from '../../archive/facts.ts';
 import { asFailure } from '../../base/failure.ts';
 import { words } from '../../base/words.ts';
@@ -28,7 +28,11 @@ export type MachineSettings = Pick<
 export type SandboxSettings = SealSettings & MachineSettings;
 
 /** Gives the settings for one backup. It asks for unseal keys at most once, and only if it may. */
-export type SettingsFor<T> = (manifest: BackupFacts, reader: SnapshotReader, options?: Asking) => Promise<T>;
+export type SettingsFor<T> = (
+  manifest: BackupFacts,
+  reader: SnapshotReader,
+  options?: KeyPrompting,
+) => Promise<T>;
 
 /**
  * Calls `open` with the seal of the settings or, if that does not open the backup, with the disabled one.

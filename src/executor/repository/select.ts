@@ -26,7 +26,7 @@ import { futureBackups, mayBeRunning, newerUnusable, type BackupHistory } from '
 import { requireWholeListing } from './unlisted-note.ts';
 import { hintForEmpty } from './unlisted.ts';
 import { byPlace, sentences, words, type Words } from '../../base/words.ts';
-import { about, problemOf, nameToRestore } from '../../archive/backup-names.ts';
+import { about, objectProblem, nameToRestore } from '../../archive/backup-names.ts';
 
 /** The word that stands for the newest backup of a cluster. */
 export const LATEST = 'latest';
@@ -98,7 +98,7 @@ export async function selectBackup(
   const code = newer.reason === 'unreadable' ? 'store-forbidden' : newer.failure.code;
   const failure = new Failure(
     code,
-    words`${newer.key} is newer than ${nameToRestore(manifest.key)}, and cannot be used: ${problemOf(newer.failure, newer.key)}`,
+    words`${newer.key} is newer than ${nameToRestore(manifest.key)}, and cannot be used: ${objectProblem(newer.failure, newer.key)}`,
     {
       hint: olderHint(manifest, newer.failure.hintWords, nameToRestore(manifest.key)),
       cause: newer.failure,

@@ -11,9 +11,9 @@ import { shortId } from '../../archive/short-id.ts';
 import { action, commandOf } from '../../advice/actions.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
-import { warnIfInterrupted, failureOf, untilEnded, type Progress } from '../jobs/wait-for-job.ts';
+import { warnIfInterrupted, jobFailure, untilEnded, type CommandProgress } from '../jobs/wait-for-job.ts';
 import type { Advice } from '../../advice/advice.ts';
-import type { Outcome } from '../../health/job-outcome.ts';
+import type { JobOutcome } from '../../health/job-outcome.ts';
 import { adviceOnHold } from '../../advice/on-backups.ts';
 import { logAttention } from '../render/attention.ts';
 import { findAppliedCronJob } from '../state/cron-jobs.ts';
@@ -58,7 +58,7 @@ interface BackupResult {
 async function backUpNow(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  { wait, waitLimit, log, signal }: Progress & WaitFlag,
+  { wait, waitLimit, log, signal }: CommandProgress & WaitFlag,
 ): Promise<BackupResult> {
   const cronJob = await findAppliedCronJob(access, cluster);
   const unapplied = cluster.status?.conditions?.find(({ reason }) => reason === 'NotApplied');
@@ -83,12 +83,12 @@ async function backUpNow(
     log(`${backup.key}: verified, ${formatBytes(backup.bytes)} in ${took}, ID ${shortId(backup.key)}`);
   }
   logAttention(adviceAfter(outcome, cluster), access, log);
-  const failure = failureOf(outcome);
+  const failure = jobFailure(outcome);
   if (failure !== undefined) throw failure;
   return { job: jobName, ...(hasBackup(outcome) && backup && { key: backup.key }) };
 }
 
 /** A run that holds retention succeeds, but calls the failure URL. The status does not have its report yet. */
-function adviceAfter({ report = {} }: Outcome, { metadata, status }: Stored<OpenBaoCluster>): Advice[] {
+function adviceAfter({ report = {} }: JobOutcome, { metadata, status }: Stored<OpenBaoCluster>): Advice[] {
   return adviceOnHold({ ...status?.backup, retentionHeld: retentionHeldIn(report) }, metadata.name);
 }

@@ -9,8 +9,14 @@ import { visibleNames } from '../../recovery/live/visible-names.ts';
 import { unreadableResult } from '../jobs/exec-executor.ts';
 import { copyOption } from '../jobs/use-copy.ts';
 import { clusterArgument, newCommand, type Context } from './context.ts';
-import { asOfFlags, asOfOption, backupFlags, sandboxOption, unsealKeysOption } from './flags.ts';
-import { lookInto, reportOf, type Executor, type LookFlags } from './look-into.ts';
+import {
+  executorAsOfFlags,
+  asOfOption,
+  executorBackupFlags,
+  sandboxOption,
+  unsealKeysOption,
+} from './flags.ts';
+import { lookInto, fetchReport, type Executor, type LookFlags } from './look-into.ts';
 
 /** The flags of `browse`. */
 export interface BrowseOptions extends LookFlags {
@@ -60,10 +66,10 @@ export async function browseWith(
   const place = placeOf(live.namespace, options.path);
   const flags = [
     ...(options.recursive === true ? ['--recursive'] : []),
-    ...backupFlags(options),
-    ...asOfFlags(options),
+    ...executorBackupFlags(options),
+    ...executorAsOfFlags(options),
   ];
   const permissions = await readPermissions(live);
-  const report = await reportOf(executor, ['browse', '--for-plugin', ...flags, '--', place.path || '/']);
+  const report = await fetchReport(executor, ['browse', '--for-plugin', ...flags, '--', place.path || '/']);
   return visibleNames(live, permissions, readNames(report.names) ?? unreadableResult(), place);
 }

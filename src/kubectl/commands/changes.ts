@@ -1,16 +1,16 @@
 import type { Command } from 'commander';
-import { readFollowed, readProgress, type Changes, type Followed } from '../../api/changes.ts';
+import { readFollowed, readProgress, type PathChanges, type Followed } from '../../api/changes.ts';
 import { engineOf } from '../../api/kv-engine.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import type { HelpText } from '../../base/help.ts';
 import {
-  describeChanges,
+  describePathChanges,
   describeProgress,
   withCommands,
   type Recovery,
   type ShownChanges,
 } from '../../recovery/changes/describe.ts';
-import { failureOf, refusalOf } from '../../recovery/changes/failures.ts';
+import { changesFailure, whyUnfollowable } from '../../recovery/changes/failures.ts';
 import { pathToFollow, PERIOD_HELP, periodOf } from '../../recovery/changes/request.ts';
 import { apiPath, folderPath } from '../../recovery/kv-path.ts';
 import { liveLocation, resolvePath } from '../../recovery/live/mounts.ts';
@@ -20,8 +20,14 @@ import type { Access } from '../connection/access.ts';
 import { unreadableResult } from '../jobs/exec-executor.ts';
 import { copyOption } from '../jobs/use-copy.ts';
 import { clusterArgument, newCommand, type Context } from './context.ts';
-import { asOfFlags, asOfOption, backupFlags, sandboxOption, unsealKeysOption } from './flags.ts';
-import { lookInto, reportOf, type Executor, type Look, type LookFlags } from './look-into.ts';
+import {
+  executorAsOfFlags,
+  asOfOption,
+  executorBackupFlags,
+  sandboxOption,
+  unsealKeysOption,
+} from './flags.ts';
+import { lookInto, fetchReport, type Executor, type LookIntoContext, type LookFlags } from './look-into.ts';
 import { repeatCommand } from './repeat.ts';
 
 /** The flags of `changes`. */
@@ -59,7 +65,7 @@ export function changesCommand(context: Context): Command {
         if (progress !== undefined) context.log(describeProgress(progress));
         return progress !== undefined;
       };
-      const follow = async (look: Look): Promise<ShownChanges> => {
+      const follow = async (look: LookIntoContext): Promise<ShownChanges> => {
         const result = await changesWith(look.live, look, { ...options, backup: look.backup, path });
         const typed = {
           command,
@@ -70,9 +76,9 @@ export function changesCommand(context: Context): Command {
         return withCommands(result, (recovery) => commandToRecover(recovery, typed));
       };
       const shown = await lookInto(context, command, follow, { takeProgress });
-      const text = describeChanges(shown);
+      const text = describePathChanges(shown);
       context.output(shown, text === '' ? undefined : () => text);
-      const failure = failureOf(shown);
+      const failure = changesFailure(shown);
       if (failure !== undefined) throw failure;
     });
 }
@@ -108,19 +114,19 @@ export async function changesWith(
   live: LiveServer,
   executor: Executor,
   options: ChangesOptions & { readonly path: string },
-): Promise<Changes> {
+): Promise<PathChanges> {
   const path = pathToFollow(live.namespace, options.path);
   const { since } = periodOf(options, new Date());
   const flags = [
     ...(since === undefined ? [] : [`--since=${since.toISOString()}`]),
-    ...backupFlags(options),
-    ...asOfFlags(options),
+    ...executorBackupFlags(options),
+    ...executorAsOfFlags(options),
   ];
   const permissions = await readPermissions(live);
-  const report = await reportOf(executor, ['changes', '--for-plugin', ...flags, '--', path]);
+  const report = await fetchReport(executor, ['changes', '--for-plugin', ...flags, '--', path]);
   const followed = readFollowed(report.followed) ?? unreadableResult();
   const isFolder = followed.isFolder && (await mayList(live, permissions, followed));
-  const refusal = refusalOf({ ...followed, isFolder });
+  const refusal = whyUnfollowable({ ...followed, isFolder });
   if (!isFolder || refusal === undefined) await requireRead(live, permissions, followed);
   if (refusal !== undefined) throw refusal;
   return followed.result;

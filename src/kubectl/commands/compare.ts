@@ -15,10 +15,10 @@ import { SNAPSHOT_HINT } from '../../recovery/live/unread.ts';
 import { execInSandboxPod, unreadableResult, type ExecOptions } from '../jobs/exec-executor.ts';
 import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
 import { withLiveServer } from '../live/session.ts';
-import { liveSnapshot } from '../live/snapshot.ts';
+import { streamLiveSnapshot } from '../live/snapshot.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
 import {
-  asOfFlags,
+  executorAsOfFlags,
   asOfOption,
   sandboxOption,
   unsealKeysOption,
@@ -49,7 +49,7 @@ export function compareCommand(context: Context): Command {
     .addOption(unsealKeysOption())
     .addOption(sandboxOption())
     .action(async function (one: string, other: string, name: string | undefined, options: CompareFlags) {
-      const flags = asOfFlags(options);
+      const flags = executorAsOfFlags(options);
       const isLive = backupAgainstLive([one, other], options) !== undefined;
       const unsealKeys = unsealKeySource(options.unsealKeysFile, context.process, context);
       const access = await context.connect('change');
@@ -71,7 +71,9 @@ export function compareCommand(context: Context): Command {
       await withLiveServer(access, cluster, { env: process.env, log, signal }, async (live) => {
         await requireAllNames(live);
         if (isLive) {
-          const { preview = unreadableResult(), keys } = await compare((done) => liveSnapshot(live, done));
+          const { preview = unreadableResult(), keys } = await compare((done) =>
+            streamLiveSnapshot(live, done),
+          );
           context.output({ preview, keys }, () => describePreview(preview, nameOf(preview.backup), keys));
         } else {
           const compared = readCompared((await compare()).compared) ?? unreadableResult();

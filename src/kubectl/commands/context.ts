@@ -1,12 +1,12 @@
 import { Argument, Command } from 'commander';
 import type { Words } from '../../base/words.ts';
-import { explain, type HelpText } from '../../base/help.ts';
+import { addHelp, type HelpText } from '../../base/help.ts';
 import type { Access } from '../connection/access.ts';
-import type { Progress } from '../jobs/wait-for-job.ts';
+import type { CommandProgress } from '../jobs/wait-for-job.ts';
 import { TOPICS } from './flags.ts';
 
 /** What a command gets from the program. `log` writes to stderr. */
-export interface Context extends Progress {
+export interface Context extends CommandProgress {
   readonly process: NodeJS.Process;
   readonly version: string;
   /** Connects to Kubernetes. For a command that changes something, it first logs the context and namespace. */
@@ -24,7 +24,7 @@ export function clusterArgument(): Argument {
 
 /** A command with its help. */
 export function newCommand(name: string, summary: string, help: HelpText): Command {
-  return explain(new Command(name).description(summary), { ...help, topics: TOPICS });
+  return addHelp(new Command(name).description(summary), { ...help, topics: TOPICS });
 }
 
 /** A command whose only argument is the cluster. */

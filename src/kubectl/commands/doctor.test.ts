@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Condition } from '../../api/condition.ts';
 import type { KubeClient } from '../../kube/client.ts';
-import type { Outcome } from '../../health/job-outcome.ts';
+import type { JobOutcome } from '../../health/job-outcome.ts';
 import type { Words } from '../../base/words.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
@@ -18,9 +18,9 @@ const listing = (...keys: string[]): object => ({
   inventory: { count: keys.length, bytes: 0, newest: keys[0] },
   recent: keys.map((key) => ({ key })),
 });
-const outcomeOf = (report: object | undefined, failure?: object): Outcome =>
-  ({ job: 'job', ended: new Date(ENDED), report: report && { ...report, failure }, failure }) as Outcome;
-const resultOf = (outcome: Outcome | undefined, more: Partial<ClusterState> = {}) =>
+const outcomeOf = (report: object | undefined, failure?: object): JobOutcome =>
+  ({ job: 'job', ended: new Date(ENDED), report: report && { ...report, failure }, failure }) as JobOutcome;
+const resultOf = (outcome: JobOutcome | undefined, more: Partial<ClusterState> = {}) =>
   doctorResult(stateOf('prod', { cluster, ...more }), outcome);
 
 test('an error is shown once: with the findings, or alone if there are none', () => {
@@ -109,7 +109,7 @@ test('keeps advice that has no command', () => {
 });
 
 /** The patches of the cluster and the log after a check. */
-async function request(outcome: Outcome, respond: () => Promise<unknown> = () => Promise.resolve()) {
+async function request(outcome: JobOutcome, respond: () => Promise<unknown> = () => Promise.resolve()) {
   const patches: { metadata: object }[] = [];
   const lines: string[] = [];
   const patch = (_kind: unknown, _ref: unknown, body: { metadata: object }) => (

@@ -7,7 +7,7 @@ import type { HelpText } from '../../base/help.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { isFailing } from '../../health/copies.ts';
-import { problemOf, type Outcome } from '../../health/job-outcome.ts';
+import { problemOf, type JobOutcome } from '../../health/job-outcome.ts';
 import { LIST_BACKUPS } from '../../health/losses.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
@@ -19,7 +19,7 @@ import { adviceOnBucket, contradictsStatus, missingBackup } from '../diagnosis/b
 import { adviceOnNotify } from '../diagnosis/notify.ts';
 import { attentionIn, uncheckedIn, type Unchecked } from '../diagnosis/overview.ts';
 import { checkJob, runForReport, checkCopies, type CopyCheck } from '../jobs/check.ts';
-import { failureOf, type Progress } from '../jobs/wait-for-job.ts';
+import { jobFailure, type CommandProgress } from '../jobs/wait-for-job.ts';
 import { describeAttention, noteUnchecked } from '../render/attention.ts';
 import { describeCheck, describeCopyCheck, describeFailedCheck } from '../render/check.ts';
 import { readClusterState, type ClusterState } from '../state/cluster-state.ts';
@@ -33,7 +33,7 @@ export interface DoctorResult {
   /** The report of `backup-executor check`; undefined if there is none. */
   readonly check: ReportedResult | undefined;
   /** Why the Job failed, if it did. */
-  readonly failure: Outcome['failure'];
+  readonly failure: JobOutcome['failure'];
   readonly exitCode: number;
   /** Absent for a cluster without copies. */
   readonly copies?: readonly CopyCheck[];
@@ -91,8 +91,8 @@ async function checkBackups(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   flags: readonly string[],
-  progress: Progress,
-): Promise<Outcome | undefined> {
+  progress: CommandProgress,
+): Promise<JobOutcome | undefined> {
   if (shownSpecOf(cluster).backup === undefined || hasReason(cluster, 'SecretNotUsable')) return undefined;
   return runForReport(
     access,
@@ -104,7 +104,7 @@ async function checkBackups(
 /** Combines the state of a cluster with the outcome of its check. */
 export function doctorResult(
   state: ClusterState,
-  outcome: Outcome | undefined,
+  outcome: JobOutcome | undefined,
   more: readonly WordedAdvice[] = [],
   copies: readonly CopyCheck[] = [],
 ): DoctorResult {
@@ -126,9 +126,9 @@ export function doctorResult(
   };
 }
 
-function exitCodeOf(state: ClusterState, outcome: Outcome | undefined): number {
+function exitCodeOf(state: ClusterState, outcome: JobOutcome | undefined): number {
   if (outcome === undefined) return FAILURES.config.exit;
-  const failure = failureOf(outcome);
+  const failure = jobFailure(outcome);
   if (failure !== undefined) return failure.exitCode;
   const { report = {} } = outcome;
   if ((report.inventory?.unusable ?? missingBackup(state.cluster, report)) !== undefined)
@@ -152,8 +152,8 @@ function hasReason({ status }: OpenBaoCluster, wanted: Reason): boolean {
 export async function requestListing(
   { client }: Pick<Access, 'client'>,
   cluster: Stored<OpenBaoCluster>,
-  { report = {}, ended }: Outcome,
-  { log, signal }: Progress,
+  { report = {}, ended }: JobOutcome,
+  { log, signal }: CommandProgress,
 ): Promise<void> {
   if (!contradictsStatus(cluster, report)) return;
   const { namespace, name, uid } = cluster.metadata;

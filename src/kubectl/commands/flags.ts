@@ -51,7 +51,7 @@ export function asOfOption(): Option {
  * The same flag for the executor.
  * @throws {Failure} `config` for a bad time, before a pod is started
  */
-export function asOfFlags({ asOf }: AsOfFlag): string[] {
+export function executorAsOfFlags({ asOf }: AsOfFlag): string[] {
   return asOf === undefined ? [] : [`--as-of=${parseAsOf(asOf, new Date()).toISOString()}`];
 }
 
@@ -65,7 +65,7 @@ export interface BackupFlags {
  * The same flags for the executor.
  * @throws {Failure} `config` for a bad time, before a pod is started
  */
-export function backupFlags({ before, backup }: BackupFlags): string[] {
+export function executorBackupFlags({ before, backup }: BackupFlags): string[] {
   return [
     ...(before === undefined ? [] : [`--before=${parseTime(before, '--before').toISOString()}`]),
     ...(backup === undefined ? [] : [`--backup=${backup}`]),

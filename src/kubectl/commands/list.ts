@@ -11,7 +11,7 @@ import type { Stored } from '../../kube/object.ts';
 import { listBackups, withMissingLatest, type BackupList } from '../jobs/list.ts';
 import { copyOption, type CopyFlag } from '../jobs/use-copy.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
-import { asOfFlags, asOfOption, type AsOfFlag } from './flags.ts';
+import { executorAsOfFlags, asOfOption, type AsOfFlag } from './flags.ts';
 import { clusterCommand, type Context } from './context.ts';
 
 const HELP: HelpText = {
@@ -29,7 +29,7 @@ export function listCommand({ connect, output, process, log, signal }: Context):
     .addOption(asOfOption())
     .addOption(copyOption())
     .action(async (name: string | undefined, options: AsOfFlag & CopyFlag) => {
-      const flags = asOfFlags(options);
+      const flags = executorAsOfFlags(options);
       const access = await connect('change');
       const cluster = await findAppliedCluster(access, name, { log, signal });
       const listed = await listBackups(access, cluster, { log, signal, copy: options.copy }, flags);

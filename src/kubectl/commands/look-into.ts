@@ -10,7 +10,7 @@ import type { LiveServer } from '../../recovery/live/server.ts';
 import type { Access } from '../connection/access.ts';
 import { execInSandboxPod, type ExecOptions } from '../jobs/exec-executor.ts';
 import { keyWith, type CopyFlag } from '../jobs/use-copy.ts';
-import type { Progress } from '../jobs/wait-for-job.ts';
+import type { CommandProgress } from '../jobs/wait-for-job.ts';
 import { withLiveServer } from '../live/session.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
 import type { Context } from './context.ts';
@@ -22,13 +22,13 @@ import { repeatCommand } from './repeat.ts';
 export interface LookFlags extends AsOfFlag, BackupFlags, CopyFlag, OpenFlags {}
 
 /** The executor of a cluster. */
-export interface Executor extends Pick<Progress, 'log'> {
+export interface Executor extends Pick<CommandProgress, 'log'> {
   /** Runs it, and returns its report. */
   readonly runExecutor: (args: readonly [string, ...string[]]) => Promise<Readonly<Record<string, unknown>>>;
 }
 
 /** What such a command works with. */
-export interface Look extends Executor {
+export interface LookIntoContext extends Executor {
   readonly live: LiveServer;
   readonly access: Access;
   readonly cluster: Stored<OpenBaoCluster>;
@@ -43,7 +43,7 @@ export interface Look extends Executor {
 export async function lookInto<T>(
   { connect, process, log, signal }: Context,
   command: Command,
-  work: (look: Look) => Promise<T>,
+  work: (look: LookIntoContext) => Promise<T>,
   progress: Pick<ExecOptions, 'takeProgress'> = {},
 ): Promise<T> {
   const [path, name] = command.processedArgs as [string, string | undefined];
@@ -74,7 +74,7 @@ export async function lookInto<T>(
 const notesSchema = z.array(z.string()).catch([]);
 
 /** Runs the executor, and shows its warnings about the choice of backups. */
-export async function reportOf(
+export async function fetchReport(
   { runExecutor, log }: Executor,
   args: readonly [string, ...string[]],
 ): ReturnType<Executor['runExecutor']> {

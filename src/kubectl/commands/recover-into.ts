@@ -19,8 +19,8 @@ import {
 } from '../../recovery/recover-folder.ts';
 import { writeVersion, type SecretOutcome } from '../../recovery/recover-secret.ts';
 import { chooseVersion, describeSecret } from '../../recovery/versions.ts';
-import type { Progress } from '../jobs/wait-for-job.ts';
-import { failureFor, search, type BackupSource, type RecoverOptions } from './recover-search.ts';
+import type { CommandProgress } from '../jobs/wait-for-job.ts';
+import { failureFor, search, type ClusterBackups, type RecoverOptions } from './recover-search.ts';
 
 /** The JSON output of `recover` for one secret. It has no values. */
 export interface Recovered
@@ -41,21 +41,21 @@ export interface Recovered
 }
 
 /** The terminal that `recover` works with. */
-export interface Terminal extends Progress {
+export interface RecoveryTerminal extends CommandProgress {
   readonly process: Pick<NodeJS.Process, 'env' | 'stdin' | 'stderr'>;
 }
 
 /** The end of a recovery. */
-export interface Outcome {
+export interface RecoveryEnd {
   readonly report: Recovered | FolderReport | ItemsReport;
   readonly failure?: Failure | undefined;
 }
 
 /** What a run works with once its search has found something. */
 interface Run extends FolderRecovery {
-  readonly source: BackupSource;
+  readonly source: ClusterBackups;
   readonly options: RecoverOptions;
-  readonly terminal: Terminal;
+  readonly terminal: RecoveryTerminal;
 }
 
 /**
@@ -65,10 +65,10 @@ interface Run extends FolderRecovery {
  */
 export async function recoverInto(
   live: LiveServer,
-  source: BackupSource,
+  source: ClusterBackups,
   options: RecoverOptions & { readonly path: string },
-  terminal: Terminal,
-): Promise<Outcome> {
+  terminal: RecoveryTerminal,
+): Promise<RecoveryEnd> {
   const path = secretPath(live.namespace, options.path);
   const permissions = await readPermissions(live);
   const found = await search(source, path, options);

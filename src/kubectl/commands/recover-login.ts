@@ -2,9 +2,9 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { ADMIN } from '../../model/administrator.ts';
-import type { Access, Reader } from '../connection/access.ts';
-import type { Progress } from '../jobs/wait-for-job.ts';
-import { loginHint, type Login } from '../live/session.ts';
+import type { Access, ReadOnlyClient } from '../connection/access.ts';
+import type { CommandProgress } from '../jobs/wait-for-job.ts';
+import { loginHint, type SessionLogin } from '../live/session.ts';
 import { logIn, NoAdminLogin, readPassword } from './login/token.ts';
 
 /**
@@ -12,10 +12,10 @@ import { logIn, NoAdminLogin, readPassword } from './login/token.ts';
  * @returns undefined if the cluster has no Secret with the administrator's password
  */
 export async function administratorLogin(
-  access: Pick<Access<Reader>, 'client' | 'typed'>,
+  access: Pick<Access<ReadOnlyClient>, 'client' | 'typed'>,
   cluster: Stored<OpenBaoCluster>,
-  progress: Progress,
-): Promise<Login | undefined> {
+  progress: CommandProgress,
+): Promise<SessionLogin | undefined> {
   const withOwnHint = (error: unknown): never => reword(error, loginHint(access, cluster));
   const password = await readPassword(access, cluster, undefined, progress).catch(withOwnHint);
   if (password === undefined) return undefined;

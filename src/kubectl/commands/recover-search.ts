@@ -5,21 +5,27 @@ import { asFailure, Failure } from '../../base/failure.ts';
 import type { CommandFor } from '../../recovery/doubts.ts';
 import { createOneTimeKey } from '../../recovery/envelope.ts';
 import { apiPath, folderPath } from '../../recovery/kv-path.ts';
-import { hiddenFolder } from '../../recovery/live/folder-access.ts';
+import { hiddenFolderFailure } from '../../recovery/live/folder-access.ts';
 import { liveLocation } from '../../recovery/live/mounts.ts';
 import type { LiveSession } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import type { FolderFlags } from '../../recovery/recover-folder.ts';
 import type { CopyFlag } from '../jobs/use-copy.ts';
 import { failureFrom } from '../jobs/wait-for-job.ts';
-import { asOfFlags, backupFlags, type AsOfFlag, type BackupFlags, type OpenFlags } from './flags.ts';
+import {
+  executorAsOfFlags,
+  executorBackupFlags,
+  type AsOfFlag,
+  type BackupFlags,
+  type OpenFlags,
+} from './flags.ts';
 import type { Executor } from './look-into.ts';
 
 /** The flags of `recover`. */
 export interface RecoverOptions extends AsOfFlag, BackupFlags, CopyFlag, FolderFlags, OpenFlags {}
 
 /** The backups of a cluster. */
-export interface BackupSource extends Pick<Executor, 'runExecutor'> {
+export interface ClusterBackups extends Pick<Executor, 'runExecutor'> {
   /** While retention is held: name of the last backup that has the lost data. */
   readonly lastGood?: string | undefined;
   /** The user's command with a choice that ends a doubt. */
@@ -34,12 +40,12 @@ export interface BackupSource extends Pick<Executor, 'runExecutor'> {
  * Lets the executor search the backups, and decrypts its result.
  * @param path from the root namespace
  */
-export async function search(source: BackupSource, path: string, options: RecoverOptions): Promise<Found> {
+export async function search(source: ClusterBackups, path: string, options: RecoverOptions): Promise<Found> {
   const flags = [
     ...(options.recursive === true ? ['--recursive'] : []),
     ...searchFlags(options, source),
     ...(options.secretVersion === undefined ? [] : [`--secret-version=${options.secretVersion}`]),
-    ...asOfFlags(options),
+    ...executorAsOfFlags(options),
   ];
   const key = await createOneTimeKey();
   // Older executors refuse --envelope at once. They do not escape paths, so they could return another secret.
@@ -55,8 +61,8 @@ export async function search(source: BackupSource, path: string, options: Recove
   return result;
 }
 
-function searchFlags(options: RecoverOptions, { lastGood }: BackupSource): string[] {
-  const flags = backupFlags(options);
+function searchFlags(options: RecoverOptions, { lastGood }: ClusterBackups): string[] {
+  const flags = executorBackupFlags(options);
   return flags.length === 0 && lastGood !== undefined ? [`--fallback=${lastGood}`] : flags;
 }
 
@@ -72,7 +78,7 @@ export async function failureFor(
 ): Promise<Failure> {
   const { failure, readPath, listPath } = await withLivePaths(live, miss);
   if (listPath !== undefined && (await permissions.allow('list', listPath))) return failureFrom(failure);
-  if (listPath !== undefined && recursive === true) return hiddenFolder(`${path}/`);
+  if (listPath !== undefined && recursive === true) return hiddenFolderFailure(`${path}/`);
   if (readPath !== undefined) await permissions.requireRead(readPath, path);
   if (listPath === undefined) return failureFrom(failure);
   return new Failure('config', `${path}: is not a secret in the backups that were searched`, {

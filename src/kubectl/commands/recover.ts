@@ -13,7 +13,7 @@ import { clusterArgument, newCommand, type Context } from './context.ts';
 import { asOfOption, sandboxOption, unsealKeysOption } from './flags.ts';
 import { lookInto } from './look-into.ts';
 import { recoverInto } from './recover-into.ts';
-import type { BackupSource, RecoverOptions } from './recover-search.ts';
+import type { ClusterBackups, RecoverOptions } from './recover-search.ts';
 import { repeatCommand } from './repeat.ts';
 
 const HELP: HelpText = {
@@ -75,7 +75,7 @@ export function recoverCommand(context: Context): Command {
           };
           return repeatCommand(command, access, [operand, cluster.metadata.name], changes);
         };
-        const source: BackupSource = {
+        const source: ClusterBackups = {
           runExecutor,
           commandFor,
           lastGood: lastGood && keyWith(cluster, options, lastGood),

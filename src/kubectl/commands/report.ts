@@ -20,7 +20,7 @@ import type { Kind, KubeObject, Stored, Wire } from '../../kube/object.ts';
 import { isPartOf } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import { TAR_BLOCK, tarFile } from '../../archive/tar-header.ts';
-import type { Access, Reader } from '../connection/access.ts';
+import type { Access, ReadOnlyClient } from '../connection/access.ts';
 import { readKubectl } from '../connection/kubectl.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import { Redactor } from '../redaction/redact.ts';
@@ -95,7 +95,7 @@ const LINES = '5000';
 
 /** The input of {@link collectReport}. */
 export interface ReportInput {
-  readonly access: Access<Reader>;
+  readonly access: Access<ReadOnlyClient>;
   readonly cluster: Stored<OpenBaoCluster>;
   readonly operatorNamespace: string;
   readonly version: string;

@@ -14,8 +14,8 @@ import { isShortId } from '../../archive/short-id.ts';
 import { action, commandOf } from '../../advice/actions.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
-import { warnIfInterrupted, type Progress } from '../jobs/wait-for-job.ts';
-import { keyOf, withAllCandidates } from '../jobs/list.ts';
+import { warnIfInterrupted, type CommandProgress } from '../jobs/wait-for-job.ts';
+import { resolveBackupName, withAllCandidates } from '../jobs/list.ts';
 import { copyOption } from '../jobs/use-copy.ts';
 import { describeLoginProofs } from '../render/both-logins.ts';
 import { describePreviewCommand, describeRestore } from '../render/restore.ts';
@@ -23,16 +23,16 @@ import { refusal } from '../state/candidates.ts';
 import {
   chooseBackup,
   requireNotDiscarded,
-  type BackupSelector,
-  type SelectedBackup,
+  type SelectionFlags,
+  type ChosenBackup,
 } from '../state/choose-backup.ts';
 import { findAppliedCluster, listClusters } from '../state/find-cluster.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
-import { asOfFlags, asOfOption, addWaitOption, type WaitFlag } from './flags.ts';
+import { executorAsOfFlags, asOfOption, addWaitOption, type WaitFlag } from './flags.ts';
 import { clusterArgument, newCommand, type Context } from './context.ts';
 import { repeatCommand } from './repeat.ts';
 
-interface RestoreFlags extends BackupSelector, Login, WaitFlag {
+interface RestoreFlags extends SelectionFlags, RestoreLogin, WaitFlag {
   readonly yes?: boolean;
 }
 
@@ -83,10 +83,10 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
       // The question and the OpenBaoRestore have the full name.
       const backup =
         options.backup &&
-        (await keyOf(
+        (await resolveBackupName(
           access,
           cluster,
-          { keyOrId: options.backup, flags: asOfFlags(options) },
+          { keyOrId: options.backup, flags: executorAsOfFlags(options) },
           { log, signal, copy: options.copy },
         ));
       const view = viewOf(command, access, cluster.metadata.name, options);
@@ -119,7 +119,7 @@ function viewOf(
   command: Command,
   access: Access,
   cluster: string,
-  { copy, asOf }: BackupSelector,
+  { copy, asOf }: SelectionFlags,
 ): ChoiceView {
   return {
     now: new Date(),
@@ -137,7 +137,7 @@ function viewOf(
  */
 export function readOperands(
   [first, second]: readonly string[],
-  { backup }: BackupSelector,
+  { backup }: SelectionFlags,
   clusters: readonly string[],
   access: Pick<Access, 'typed'>,
 ): { readonly name: string | undefined; readonly backup: string | undefined } {
@@ -181,7 +181,7 @@ function requireOnlyBackup(argument: string, flag: string | undefined): void {
 }
 
 /** What a restore logs in with. */
-export interface Login {
+export interface RestoreLogin {
   /** Name of a Secret with a token. */
   readonly tokenSecret?: string | undefined;
 }
@@ -190,7 +190,7 @@ export interface Login {
  * Verifies that a restore can log in.
  * @throws {Failure} `config` for external servers without a token, to which the operator has no login
  */
-export function requireLogin(cluster: Pick<OpenBaoCluster, 'spec'>, { tokenSecret }: Login): void {
+export function requireLogin(cluster: Pick<OpenBaoCluster, 'spec'>, { tokenSecret }: RestoreLogin): void {
   if (!isExternal(cluster) || tokenSecret !== undefined) return;
   throw new Failure(
     'config',
@@ -225,8 +225,8 @@ function restoreQuestion({ metadata: { name } }: Stored<OpenBaoCluster>): Questi
 async function createRestore(
   { client }: Pick<Access, 'client'>,
   { metadata }: Stored<OpenBaoCluster>,
-  { source, isLatest }: SelectedBackup,
-  { tokenSecret, signal }: Login & { readonly signal: AbortSignal },
+  { source, isLatest }: ChosenBackup,
+  { tokenSecret, signal }: RestoreLogin & { readonly signal: AbortSignal },
 ): Promise<Stored<OpenBaoRestore>> {
   const { name, namespace, uid } = metadata;
   const present = await client.get(OpenBaoClusters, { name, namespace }, signal);
@@ -257,7 +257,7 @@ async function createRestore(
 export function untilRestored(
   access: Pick<Access, 'client' | 'typed'>,
   restore: Stored<OpenBaoRestore>,
-  { view, ...progress }: Progress & WaitFlag & { readonly view: ChoiceView },
+  { view, ...progress }: CommandProgress & WaitFlag & { readonly view: ChoiceView },
 ): Promise<Stored<OpenBaoRestore>> {
   const { name } = restore.metadata;
   const cancel = kubectlCommand(access, `delete openbaorestore ${name}`);
@@ -268,7 +268,7 @@ export function untilRestored(
 async function followRestore(
   { client }: Pick<Access, 'client'>,
   { metadata }: Stored<OpenBaoRestore>,
-  { log, signal }: Progress,
+  { log, signal }: CommandProgress,
   view: ChoiceView,
 ): Promise<Stored<OpenBaoRestore>> {
   let logged: string | undefined;

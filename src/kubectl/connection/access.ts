@@ -1,13 +1,13 @@
 import { KubeClient } from '../../kube/client.ts';
 import { asArguments, asShellWords, flagValue, type GlobalFlags } from './global-flags.ts';
 import { ProxyConnection } from './proxy-connection.ts';
-import { readKubeconfig, selectTarget, type Target } from './target.ts';
+import { readKubeconfig, selectTarget, type KubeTarget } from './target.ts';
 
 /** The part of a client that cannot write. */
-export type Reader = Pick<KubeClient, 'get' | 'list' | 'read'>;
+export type ReadOnlyClient = Pick<KubeClient, 'get' | 'list' | 'read'>;
 
 /** The client, namespace and kubectl flags of a command. */
-export interface Access<Client extends Reader = KubeClient> {
+export interface Access<Client extends ReadOnlyClient = KubeClient> {
   readonly client: Client;
   readonly namespace: string;
   /** Flags for kubectl that lead to the same server, identity and namespace. They may contain a token: never print them. */
@@ -18,7 +18,7 @@ export interface Access<Client extends Reader = KubeClient> {
 
 /** An {@link Access} that has to be closed. */
 export interface OpenAccess extends Access {
-  readonly target: Target;
+  readonly target: KubeTarget;
   /** Ends the connection. */
   close(): void;
 }

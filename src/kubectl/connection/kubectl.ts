@@ -8,7 +8,7 @@ import { sendOnCue, type CuedInput } from './cued-input.ts';
 import { withoutTakenLines, type TakeLine } from './taken-lines.ts';
 
 /** Milliseconds after which a kubectl that has written to stderr and still runs is taken to wait for the user. */
-const PROMPT_DELAY = 2_000;
+const PROMPT_DELAY_MS = 2_000;
 
 /**
  * Runs kubectl with our input and output.
@@ -73,7 +73,7 @@ export function showPrompts(stderr: Readable): () => void {
       process.stderr.write(pending);
       pending = '';
       timer = undefined;
-    }, PROMPT_DELAY);
+    }, PROMPT_DELAY_MS);
   };
   stderr.setEncoding('utf8').on('data', collect);
   return () => {

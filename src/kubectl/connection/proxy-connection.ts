@@ -2,20 +2,20 @@ import { text } from 'node:stream/consumers';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { untilAborted } from '../../base/time.ts';
 import { parseDuration } from '../../base/units.ts';
-import type { Connection, Credentials } from '../../kube/connection.ts';
+import type { KubeConnection, KubeCredentials } from '../../kube/connection.ts';
 import { HttpClient, type HttpRequest, type HttpResponse } from '../../kube/http.ts';
 import { asArguments, flagValue } from './global-flags.ts';
 import { ProxyProcess } from './proxy-process.ts';
-import type { Target } from './target.ts';
+import type { KubeTarget } from './target.ts';
 
 /** Milliseconds for the first response where a credential plugin may wait for the user to sign in. */
-const LOGIN_TIMEOUT = 600_000;
+const LOGIN_TIMEOUT_MS = 600_000;
 
 /** Sends requests through `kubectl proxy`, so that TLS, proxies and logins are exactly those of kubectl. */
-export class ProxyConnection implements Connection {
+export class ProxyConnection implements KubeConnection {
   /** For messages. kubectl adds the server's path. */
   readonly server: URL;
-  readonly #target: Target;
+  readonly #target: KubeTarget;
   readonly #stop: AbortSignal;
   /** Milliseconds of `--request-timeout`; 0 is no limit. */
   readonly #timeout: number | undefined;
@@ -27,7 +27,7 @@ export class ProxyConnection implements Connection {
    * @param stop ends all reads. A write ends only with its own signal, so that an interrupted command can clean up.
    * @throws {Failure} `config` for an invalid `--request-timeout`
    */
-  constructor(target: Target, stop: AbortSignal) {
+  constructor(target: KubeTarget, stop: AbortSignal) {
     this.server = new URL(new URL(target.server).origin);
     this.#target = target;
     this.#stop = stop;
@@ -36,7 +36,7 @@ export class ProxyConnection implements Connection {
   }
 
   /** None: kubectl adds them. */
-  credentials(): Promise<Credentials> {
+  credentials(): Promise<KubeCredentials> {
     return Promise.resolve({});
   }
 
@@ -85,7 +85,7 @@ export class ProxyConnection implements Connection {
     const response = await this.#http.send({
       ...request,
       url: new URL(`http://localhost${pathname}${search}`),
-      timeout: this.#timeout ?? (mayPrompt ? LOGIN_TIMEOUT : request.timeout),
+      timeout: this.#timeout ?? (mayPrompt ? LOGIN_TIMEOUT_MS : request.timeout),
     });
     if (isProxyError(response)) throw new Error((await text(response.body)).trim());
     return response;

@@ -7,7 +7,7 @@ import { asArguments, flagValue, type GlobalFlags } from './global-flags.ts';
 import { kubectlError, runKubectl } from './kubectl.ts';
 
 /** The Kubernetes cluster that a command works in. */
-export interface Target {
+export interface KubeTarget {
   /** Undefined where no kubeconfig names one. */
   readonly context: string | undefined;
   /** URL of the API server, without credentials. */
@@ -62,7 +62,7 @@ export function selectTarget(
   flags: GlobalFlags,
   env: NodeJS.ProcessEnv,
   serviceAccount = SERVICE_ACCOUNT,
-): Target {
+): KubeTarget {
   const { context, namespace, cluster, user } = selectEntries(config, flags);
   const pod = podIdentity(env, serviceAccount);
   const common = {

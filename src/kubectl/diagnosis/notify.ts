@@ -3,7 +3,7 @@ import { wordAdvice, type WordedAdvice } from '../../advice/advice.ts';
 import { NOTIFY_KEYS } from '../../api/notify.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
-import type { Reader } from '../connection/access.ts';
+import type { ReadOnlyClient } from '../connection/access.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { readSecretIfAllowed } from '../state/if-allowed.ts';
 
@@ -15,7 +15,7 @@ interface Notifying {
 
 /** Advice on each `notifySecretRef` that names no URL. Runs go on without it, so nothing else shows the mistake. */
 export async function adviceOnNotify(
-  client: Reader,
+  client: ReadOnlyClient,
   { cluster, typed }: Pick<ClusterState, 'cluster' | 'typed'>,
 ): Promise<WordedAdvice[]> {
   const backup = (shownSpecOf(cluster).backup ?? {}) as Notifying;

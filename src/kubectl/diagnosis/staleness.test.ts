@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { Reader } from '../connection/access.ts';
+import type { ReadOnlyClient } from '../connection/access.ts';
 import { describeCluster } from '../render/status.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { readOperatorStates } from '../state/operator.ts';
@@ -23,7 +23,10 @@ test.each([
 ])('the operator is %s (case %#)', async (state, deployments, onlyReadable) => {
   const list = (_kind: unknown, { namespace }: { readonly namespace?: string }) =>
     onlyReadable === undefined || namespace === onlyReadable ? Promise.resolve(deployments) : forbidden();
-  const operatorFor = await readOperatorStates({ list } as unknown as Reader, ['openbao-system', 'prod']);
+  const operatorFor = await readOperatorStates({ list } as unknown as ReadOnlyClient, [
+    'openbao-system',
+    'prod',
+  ]);
   expect(operatorFor('prod').state).toBe(state);
 });
 

@@ -1,7 +1,7 @@
 import type { V1ObjectMeta } from '@kubernetes/client-node';
 import { action } from '../../advice/actions.ts';
 import type { Advice } from '../../advice/advice.ts';
-import { GRACE_PERIOD } from '../../advice/subject.ts';
+import { GRACE_PERIOD_MS } from '../../advice/subject.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { Stored, Wire } from '../../kube/object.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
@@ -10,7 +10,7 @@ import type { ClusterState } from '../state/cluster-state.ts';
 export type Staleness = 'OperatorDown' | 'OperatorAbsent' | 'GenerationNotObserved' | 'NotUpdated';
 
 /** Milliseconds after a scheduled backup by which a running operator has moved `nextRun`: it resyncs every ten minutes. */
-const UPDATE_TIMEOUT = 15 * 60_000;
+const UPDATE_TIMEOUT_MS = 15 * 60_000;
 
 /** Why the status is stale; undefined if nothing shows that it is. */
 export function stalenessOf({ cluster, operator, now }: ClusterState): Staleness | undefined {
@@ -19,7 +19,7 @@ export function stalenessOf({ cluster, operator, now }: ClusterState): Staleness
   const { observedGeneration = -1, backup } = cluster.status ?? {};
   if (observedGeneration < cluster.metadata.generation) return 'GenerationNotObserved';
   // The only sign of a stopped operator for users who may not see its Deployment.
-  const isOverdue = now.getTime() - Date.parse(backup?.nextRun ?? '') > UPDATE_TIMEOUT;
+  const isOverdue = now.getTime() - Date.parse(backup?.nextRun ?? '') > UPDATE_TIMEOUT_MS;
   return isOverdue && operator.state === 'unknown' ? 'NotUpdated' : undefined;
 }
 
@@ -49,7 +49,7 @@ export function adviceOnStaleness(state: ClusterState): Advice[] {
     const says = 'The operator has not updated this status since the last scheduled backup: it may be down.';
     return [{ says, actions: logs }];
   }
-  if (staleness === undefined || now.getTime() - lastChange(cluster) < GRACE_PERIOD) return [];
+  if (staleness === undefined || now.getTime() - lastChange(cluster) < GRACE_PERIOD_MS) return [];
   const says =
     'The operator has not processed the current spec: it does not run, or serves other namespaces.';
   return [{ says, actions: logs }];

@@ -1,7 +1,7 @@
-import { hasEnded, lossOf } from '../../health/job-failure.ts';
+import { hasPodEnded, lossOf } from '../../health/job-failure.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
-import { kubectlCommand, type Access, type Reader } from '../connection/access.ts';
+import { kubectlCommand, type Access, type ReadOnlyClient } from '../connection/access.ts';
 import { AD_HOC } from './ad-hoc-job.ts';
 
 const COMPONENT = 'app.kubernetes.io/component';
@@ -18,7 +18,7 @@ export interface Blocker {
 
 /** Finds the pod that a Job has to wait for: only one pod of a cluster opens a backup at a time. */
 export async function findBlocker(
-  access: Pick<Access<Reader>, 'client' | 'typed'>,
+  access: Pick<Access<ReadOnlyClient>, 'client' | 'typed'>,
   { metadata: { namespace, name }, spec }: KubeManifest<Job>,
   now: Date,
 ): Promise<Blocker | undefined> {
@@ -27,13 +27,14 @@ export async function findBlocker(
   const selector = `${INSTANCE}=${labels[INSTANCE] ?? ''},${COMPONENT}=rehearsal`;
   const pods = await access.client.list(Pod, { namespace, labels: selector });
   const other = pods.find(
-    (pod) => pod.metadata.labels?.[JOB_NAME] !== name && pod.spec?.nodeName !== undefined && !hasEnded(pod),
+    (pod) =>
+      pod.metadata.labels?.[JOB_NAME] !== name && pod.spec?.nodeName !== undefined && !hasPodEnded(pod),
   );
   return other && describeBlocker(access, other, now);
 }
 
 async function describeBlocker(
-  access: Pick<Access<Reader>, 'client' | 'typed'>,
+  access: Pick<Access<ReadOnlyClient>, 'client' | 'typed'>,
   pod: Stored<Pod>,
   now: Date,
 ): Promise<Blocker> {

@@ -2,18 +2,18 @@ import { readReport, type ReportedResult } from '../../api/report.ts';
 import type { CronJob, Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
-import { problemOf, type Outcome } from '../../health/job-outcome.ts';
+import { problemOf, type JobOutcome } from '../../health/job-outcome.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
 import type { Access } from '../connection/access.ts';
 import { readKubectl } from '../connection/kubectl.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
 import { adHocJob, stampOf, withJob } from './ad-hoc-job.ts';
-import { untilEnded, failureOf, type Progress } from './wait-for-job.ts';
+import { untilEnded, jobFailure, type CommandProgress } from './wait-for-job.ts';
 import { withCopy } from './use-copy.ts';
 
 /** Milliseconds to wait for the pod to start. */
-const START_TIMEOUT = 60_000;
+const START_TIMEOUT_MS = 60_000;
 /** The check's deadline. */
 const DEADLINE_SECONDS = 300;
 
@@ -34,10 +34,10 @@ export function checkJob(
 export function runForReport(
   access: Access,
   manifest: KubeManifest<Job>,
-  { log, signal }: Progress,
-): Promise<Outcome> {
+  { log, signal }: CommandProgress,
+): Promise<JobOutcome> {
   return withJob(access, manifest, signal, async (job) => {
-    const outcome = await untilEnded(access, job, { log, signal, startTimeout: START_TIMEOUT });
+    const outcome = await untilEnded(access, job, { log, signal, startTimeout: START_TIMEOUT_MS });
     const logs = ['logs', `job/${job.metadata.name}`, `--container=${EXECUTOR}`, ...access.flags];
     // The termination message is too small for the whole report.
     return { ...outcome, report: reportInLog(await readKubectl(logs, signal)) ?? outcome.report };
@@ -54,7 +54,7 @@ export function reportInLog(log: string): ReportedResult | undefined {
 export interface CopyCheck {
   readonly name: string;
   readonly check: ReportedResult | undefined;
-  readonly failure: Outcome['failure'];
+  readonly failure: JobOutcome['failure'];
   readonly exitCode: number;
 }
 
@@ -62,7 +62,7 @@ export interface CopyCheck {
 export async function checkCopies(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  progress: Progress,
+  progress: CommandProgress,
 ): Promise<CopyCheck[]> {
   const { copies: known = [] } = cluster.status?.backup ?? {};
   const checks: CopyCheck[] = [];
@@ -70,7 +70,7 @@ export async function checkCopies(
     if (known.some((copy) => copy.name === name && copy.reason === 'CopyBlocked')) continue;
     const job = checkJob(await findBackupCronJob(access, cluster), cluster.metadata.name);
     const outcome = await runForReport(access, withCopy(job, cluster, { copy: name }), progress);
-    const exitCode = failureOf(outcome)?.exitCode ?? 0;
+    const exitCode = jobFailure(outcome)?.exitCode ?? 0;
     checks.push({ name, check: outcome.report, failure: problemOf(outcome), exitCode });
   }
   return checks;

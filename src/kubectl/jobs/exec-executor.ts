@@ -17,10 +17,10 @@ import { choiceHint } from '../state/candidates.ts';
 import { findRehearsalCronJob } from '../state/cron-jobs.ts';
 import { adHocJob, stampOf, withCommand, withJob } from './ad-hoc-job.ts';
 import { withCopy, type CopyFlag } from './use-copy.ts';
-import { failureFrom, untilRuns, untilTurnOf, type Progress } from './wait-for-job.ts';
+import { failureFrom, untilRuns, untilTurnOf, type CommandProgress } from './wait-for-job.ts';
 
 /** Milliseconds to wait for the pod to start. */
-const START_TIMEOUT = 120_000;
+const START_TIMEOUT_MS = 120_000;
 /** The pod's deadline. */
 const DEADLINE_SECONDS = 1_800;
 
@@ -34,7 +34,7 @@ const IDLE = [
 ];
 
 /** How a command runs in the pod. */
-export interface ExecOptions extends Progress, CopyFlag {
+export interface ExecOptions extends CommandProgress, CopyFlag {
   readonly unsealKeys: UnsealKeySource;
   /** Whether the executor is to read the backup in a sandbox. */
   readonly sandbox?: boolean | undefined;
@@ -66,13 +66,13 @@ export async function execInSandboxPod(
   const idle = adHocJob(cronJob, name, DEADLINE_SECONDS, { command: IDLE, args: [] });
   const manifest = sandbox === true ? withSandbox(idle) : idle;
   const wanted = withCopy(manifest, cluster, { copy });
-  const wait = { log, signal, startTimeout: START_TIMEOUT };
+  const wait = { log, signal, startTimeout: START_TIMEOUT_MS };
   await untilTurnOf(access, wanted, wait);
   return withJob(access, wanted, signal, async (job) => {
     const pod = await untilRuns(access, job, wait);
     log('opening the backup');
     const exec = async (keys?: readonly string[]) => {
-      const { flag, input } = executorInput(keys, liveSnapshot) ?? {};
+      const { flag, input } = executorStdin(keys, liveSnapshot) ?? {};
       const [stdin, file] = flag === undefined ? [[], []] : [['--stdin'], [flag]];
       const target = ['exec', pod, ...stdin, `--container=${EXECUTOR}`, ...access.flags, '--', ...PROGRAM];
       // Keep the report out of the pod's termination message.
@@ -94,7 +94,7 @@ export async function execInSandboxPod(
 }
 
 /** The standard input of the executor, and the flag that makes it read that; undefined if it needs none. */
-export function executorInput(
+export function executorStdin(
   keys: readonly string[] | undefined,
   liveSnapshot: ExecOptions['liveSnapshot'],
 ): { readonly flag: string; readonly input: string | CuedInput } | undefined {

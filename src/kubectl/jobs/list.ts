@@ -14,12 +14,12 @@ import { jobFromCronJob } from '../../model/job-from-cron-job.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { findById, isShortId, shortId } from '../../archive/short-id.ts';
 import { namesOf } from '../../model/names.ts';
-import type { Access, Reader } from '../connection/access.ts';
+import type { Access, ReadOnlyClient } from '../connection/access.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
 import { stampOf, withCommand } from './ad-hoc-job.ts';
 import { runForReport } from './check.ts';
 import { withCopy, type CopyFlag } from './use-copy.ts';
-import { failureOf, type Progress } from './wait-for-job.ts';
+import { jobFailure, type CommandProgress } from './wait-for-job.ts';
 
 /** The listing's deadline. */
 const DEADLINE_SECONDS = 300;
@@ -58,7 +58,7 @@ function asListing(job: KubeManifest<Job>, cluster: string, flags: readonly stri
 export async function listBackups(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  progress: Progress & CopyFlag,
+  progress: CommandProgress & CopyFlag,
   flags: readonly string[] = [],
 ): Promise<BackupList> {
   const report = await runListing(access, cluster, progress, flags);
@@ -70,7 +70,7 @@ export async function listBackups(
 export async function runListing(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  progress: Progress & CopyFlag,
+  progress: CommandProgress & CopyFlag,
   flags: readonly string[] = [],
 ): Promise<ReportedResult | undefined> {
   const { name } = cluster.metadata;
@@ -84,7 +84,7 @@ export async function runListing(
   // The search may read another store than the first.
   const isAsGiven = source !== undefined && progress.copy === undefined;
   const outcome = await runForReport(access, isAsGiven ? job : withCopy(job, cluster, progress), progress);
-  const failure = failureOf(outcome);
+  const failure = jobFailure(outcome);
   if (failure !== undefined) throw failure;
   return outcome.report;
 }
@@ -93,7 +93,7 @@ export async function runListing(
 export async function withAllCandidates(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  progress: Progress,
+  progress: CommandProgress,
 ): Promise<Stored<OpenBaoCluster>> {
   const { backup } = cluster.status ?? {};
   if (!backup?.verdict?.moreCandidates) return cluster;
@@ -151,11 +151,11 @@ export function readList(report: ReportedResult | undefined): BackupList {
  * The name that a short ID stands for; any other text as it is. The status has too few backups to show that an ID is unique.
  * @throws {Failure} `object-missing`; `config` with the candidates if several have the ID
  */
-export async function keyOf(
+export async function resolveBackupName(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   { keyOrId, flags = [] }: { readonly keyOrId: string; readonly flags?: readonly string[] },
-  progress: Progress & CopyFlag,
+  progress: CommandProgress & CopyFlag,
 ): Promise<string> {
   if (!isShortId(keyOrId)) return keyOrId;
   const { backups } = await listBackups(access, cluster, progress, flags);
@@ -180,7 +180,7 @@ interface SourceJob {
 
 /** While a cluster waits for `spec.initFrom` it has no CronJob, and only the operator's search knows how to read the backups. */
 async function readSourceJob(
-  { client }: Pick<Access<Reader>, 'client'>,
+  { client }: Pick<Access<ReadOnlyClient>, 'client'>,
   cluster: Stored<OpenBaoCluster>,
 ): Promise<SourceJob | undefined> {
   const { namespace, search: name } = namesOf(cluster);

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import type { Outcome } from '../../health/job-outcome.ts';
+import type { JobOutcome } from '../../health/job-outcome.ts';
 import { describeDoctorResult, doctorResult } from '../commands/doctor.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import { Redactor } from '../redaction/redact.ts';
@@ -79,7 +79,7 @@ test('status and doctor report a failing copy with its fix', () => {
   );
   const failure = { code: 'store-login', message: 'wrong key' };
   const checks = [{ name: 'offsite', check: undefined, failure, exitCode: 21 }];
-  const passed = { succeeded: true, report: { findings: [] } } as unknown as Outcome;
+  const passed = { succeeded: true, report: { findings: [] } } as unknown as JobOutcome;
   const result = doctorResult(state, passed, [], checks);
   expect(result.exitCode).toBe(21);
   expect(String(describeDoctorResult(result))).toContain('Copy offsite:\nFAILED  wrong key');

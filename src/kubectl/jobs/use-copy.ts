@@ -8,7 +8,7 @@ import { settingsFrom, TARGET_SETTINGS } from '../../api/target-settings.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
 import { findCopy, keyInCopy } from '../../health/copies.ts';
-import { copyAccess } from '../../model/copy-volumes.ts';
+import { copyCredentials } from '../../model/copy-volumes.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
 
@@ -62,7 +62,7 @@ function withStore(
 ): KubeManifest<Job> {
   const { template } = job.spec ?? {};
   const { containers = [], volumes = [] } = template?.spec ?? {};
-  const { credentialsDir, ...access } = copyAccess(store);
+  const { credentialsDir, ...access } = copyCredentials(store);
   const settings = {
     ...settingsFrom(store.target),
     ...retentionSettings(store.retention, executorImage),

@@ -3,7 +3,7 @@ import { Failure, FAILURES, type FailureCode } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import type { KubeManifest, Ref, Stored } from '../../kube/object.ts';
-import { outcomeOf, podOf, problemOf, type Outcome } from '../../health/job-outcome.ts';
+import { outcomeOf, podOf, problemOf, type JobOutcome } from '../../health/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
 import { warning, type Words } from '../../base/words.ts';
 import { formatDuration } from '../../base/units.ts';
@@ -13,18 +13,18 @@ import { listIfAllowed } from '../state/if-allowed.ts';
 import { findBlocker } from './blocking-pod.ts';
 
 /** Milliseconds between polls. */
-const POLL_INTERVAL = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 /** Milliseconds that a pod may take to start before the cause is looked up. */
-const NORMAL_START = 15_000;
+const NORMAL_START_MS = 15_000;
 
 /** Progress output and cancellation of a long command. */
-export interface Progress {
+export interface CommandProgress {
   readonly log: (line: Words) => void;
   readonly signal: AbortSignal;
 }
 
 /** Options for waiting on a Job. Each change of its state is logged. */
-export interface WaitOptions extends Progress {
+export interface WaitOptions extends CommandProgress {
   /** Milliseconds to wait for the pod to start; the default is no limit. Waiting for a rehearsal does not count. */
   readonly startTimeout?: number;
 }
@@ -37,7 +37,7 @@ export function untilEnded(
   access: Pick<Access, 'client' | 'typed'>,
   { metadata }: Stored<Job>,
   wait: WaitOptions,
-): Promise<Outcome> {
+): Promise<JobOutcome> {
   return poll(access, metadata, wait, (job, pods) => outcomeOf(job, pods, new Date()));
 }
 
@@ -54,7 +54,7 @@ export function untilRuns(
   return poll(access, metadata, wait, (job, pods) => {
     const outcome = outcomeOf(job, pods, new Date());
     if (outcome !== undefined) {
-      throw failureOf(outcome) ?? new Failure('interrupted', `the Job ${metadata.name} ended at once`);
+      throw jobFailure(outcome) ?? new Failure('interrupted', `the Job ${metadata.name} ended at once`);
     }
     const pod = podOf(job, pods);
     return pod?.status?.phase === 'Running' ? pod.metadata.name : undefined;
@@ -81,7 +81,7 @@ export async function untilTurnOf(
     else if (Date.now() - since > startTimeout) throw cannotStart(name, message);
     if (message !== logged) log(`Job ${name}: waits: ${message}`);
     logged = message;
-    await sleep(POLL_INTERVAL, signal);
+    await sleep(POLL_INTERVAL_MS, signal);
   }
 }
 
@@ -118,7 +118,7 @@ async function poll<T>(
     const state = stateOf(job, pod, problem);
     if (state !== logged) log(`Job ${name}: ${state}`);
     logged = state;
-    await sleep(POLL_INTERVAL, signal);
+    await sleep(POLL_INTERVAL_MS, signal);
   }
 }
 
@@ -130,7 +130,7 @@ async function obstacleOf(
   waited: number,
 ): Promise<string | undefined> {
   if (job.spec?.suspend === true) return (await findBlocker(access, job, new Date()))?.message;
-  return waited > NORMAL_START ? whyNotStarted(access, job, pod) : undefined;
+  return waited > NORMAL_START_MS ? whyNotStarted(access, job, pod) : undefined;
 }
 
 function stateOf({ spec }: Stored<Job>, pod: Stored<Pod> | undefined, problem: string | undefined): string {
@@ -160,7 +160,7 @@ async function lastWarning({ client }: Pick<Access, 'client'>, { namespace, name
 }
 
 /** The failure of a Job that has ended, with the executor's exit code; undefined if it reported success. */
-export function failureOf(outcome: Outcome): Failure | undefined {
+export function jobFailure(outcome: JobOutcome): Failure | undefined {
   const failure = problemOf(outcome);
   if (failure === undefined) return undefined;
   return failureFrom({ ...failure, message: `${outcome.job}: ${failure.message}` });
@@ -173,7 +173,7 @@ export function failureFrom({ code, message, hint }: Omit<ReportedFailure, 'exit
 }
 
 /** Milliseconds of the longest timer: a longer one would fire at once. */
-const LONGEST_TIMER = 2 ** 31 - 1;
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * Waits for something that runs in Kubernetes. Ctrl-C and the limit end only the waiting, which a warning says.
@@ -181,12 +181,12 @@ const LONGEST_TIMER = 2 ** 31 - 1;
  * @throws {Failure} `interrupted` after `waitLimit` milliseconds
  */
 export async function warnIfInterrupted<T>(
-  { log, signal: stop, waitLimit }: Progress & { readonly waitLimit?: number | undefined },
+  { log, signal: stop, waitLimit }: CommandProgress & { readonly waitLimit?: number | undefined },
   what: string,
-  wait: (progress: Progress) => Promise<T>,
+  wait: (progress: CommandProgress) => Promise<T>,
 ): Promise<T> {
   const limits =
-    waitLimit === undefined ? [] : [AbortSignal.timeout(Math.min(Math.ceil(waitLimit), LONGEST_TIMER))];
+    waitLimit === undefined ? [] : [AbortSignal.timeout(Math.min(Math.ceil(waitLimit), LONGEST_TIMER_MS))];
   const signal = AbortSignal.any([stop, ...limits]);
   try {
     return await wait({ log, signal });

@@ -16,26 +16,26 @@ import { kubectlCommand, type Access } from '../connection/access.ts';
 import { forwardTo, type Endpoint } from './port-forward.ts';
 
 /** Milliseconds for each request. */
-const TIMEOUT = 30_000;
+const TIMEOUT_MS = 30_000;
 const REVOKE_TIMEOUT = 3_000;
 
 /** Logs in, and returns a token that is revoked when the session ends. */
-export type Login = (endpoint: Endpoint) => Promise<string>;
+export type SessionLogin = (endpoint: Endpoint) => Promise<string>;
 
 /** The live OpenBao, as the plugin has connected to it. */
-export interface LiveSession extends LiveServer {
+export interface PluginSession extends LiveServer {
   readonly node: OpenBaoNode;
   /** The same server over a port-forward of its own, if `node` uses one. A large response delays all others of its port-forward. */
   readonly connectAgain: () => Promise<OpenBaoNode>;
 }
 
 /** What a session gets from its command. */
-export interface LiveInput {
+export interface LiveSessionInput {
   readonly env: NodeJS.ProcessEnv;
   readonly log: (line: Words) => void;
   readonly signal: AbortSignal;
   /** For a user without a token: finds a login to the cluster's own servers, if there is one. */
-  readonly findLogin?: () => Promise<Login | undefined>;
+  readonly findLogin?: () => Promise<SessionLogin | undefined>;
 }
 
 /**
@@ -45,8 +45,8 @@ export interface LiveInput {
 export async function withLiveServer<T>(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  input: LiveInput,
-  work: (live: LiveSession) => Promise<T>,
+  input: LiveSessionInput,
+  work: (live: PluginSession) => Promise<T>,
 ): Promise<T> {
   const { env, log, signal } = input;
   const warn = (line: Words): void => log(warning(line));
@@ -56,7 +56,7 @@ export async function withLiveServer<T>(
   await using resources = new AsyncDisposableStack();
   const connect = ({ address, close, ...options }: Endpoint & ClientOptions): OpenBaoNode => {
     resources.defer(close);
-    return resources.adopt(new OpenBaoNode({ ...options, timeout: TIMEOUT }, address), (node) =>
+    return resources.adopt(new OpenBaoNode({ ...options, timeout: TIMEOUT_MS }, address), (node) =>
       node.close(),
     );
   };
@@ -103,9 +103,9 @@ async function requireAccepted(
 
 async function requireLogin(
   cluster: Stored<OpenBaoCluster>,
-  { findLogin }: LiveInput,
+  { findLogin }: LiveSessionInput,
   hint: string,
-): Promise<Login> {
+): Promise<SessionLogin> {
   const logIn = isExternal(cluster) ? undefined : await findLogin?.();
   if (logIn !== undefined) return logIn;
   throw new Failure('config', 'you have no token for OpenBao', { hint });

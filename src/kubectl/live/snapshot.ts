@@ -1,13 +1,13 @@
 import { ABORTED_READ } from '../../openbao/limits.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../openbao/snapshot.ts';
 import { unreadLiveData } from '../../recovery/live/unread.ts';
-import type { LiveSession } from './session.ts';
+import type { PluginSession } from './session.ts';
 
 /**
  * Streams a fresh snapshot from the leader, under the user's token and within the limits of a backup.
  * @throws {Failure} as `readSnapshot`, also while it is read
  */
-export async function* liveSnapshot(live: LiveSession, done: AbortSignal): AsyncGenerator<Buffer> {
+export async function* streamLiveSnapshot(live: PluginSession, done: AbortSignal): AsyncGenerator<Buffer> {
   try {
     const options = { ...DEFAULT_SNAPSHOT_LIMITS, watchAt: await live.connectAgain() };
     const signal = AbortSignal.any([live.signal, done]);

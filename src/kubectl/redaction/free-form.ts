@@ -11,23 +11,23 @@ import {
   isSecretName,
   KUBERNETES_FIELDS,
   KUBERNETES_MAPS,
-  PROBE_PATH,
-  SERVER_SETTINGS,
+  OWN_PROBE_PATH,
+  HARMLESS_SERVER_SETTINGS,
   SET_UP_FIELDS,
 } from './harmless.ts';
 
 /** A field, and the object that has it. */
-export interface Field {
+export interface ObjectField {
   readonly name: string;
   readonly owner: Readonly<Record<string, unknown>>;
 }
 
 /** A string or number somewhere in a free-form field. */
-interface Leaf extends Field {
+interface Leaf extends ObjectField {
   readonly text: string;
   readonly isNumber: boolean;
   /** The fields that lead to it, beginning with its own. */
-  readonly fields: readonly Field[];
+  readonly fields: readonly ObjectField[];
   /** The item before it in a list. */
   readonly previous: unknown;
 }
@@ -41,14 +41,14 @@ interface Hidden {
 }
 
 /** Undefined for a value that is known to be harmless. */
-export type Rule = (leaf: Leaf) => Hidden | undefined;
+export type RedactionRule = (leaf: Leaf) => Hidden | undefined;
 
 /** Shorter unknown values are hidden where they are set, but not looked for in logs, where they would match ordinary words. */
 const MIN_UNKNOWN_LENGTH = 12;
 const LONG_WORD = new RegExp(`[\\w+~-]{${MIN_UNKNOWN_LENGTH},}`, 'g');
 
 /** The rule for what is known to be secret. */
-export const secret: Rule = ({ text }) => ({ inLogs: [text] });
+export const secret: RedactionRule = ({ text }) => ({ inLogs: [text] });
 
 const unknown = (text: string): Hidden => ({ inLogs: text.length >= MIN_UNKNOWN_LENGTH ? [text] : [] });
 
@@ -60,13 +60,14 @@ const unknownWithParts = (text: string): Hidden => ({
 /** The `headers` of an audit device, if OpenBao reads all their values from files or variables. */
 const referringHeaders = z.record(z.string(), z.array(z.string().refine(isReference)));
 
-const serverSetting: Rule = ({ name, text }) => {
-  if (SERVER_SETTINGS.has(name) || isReference(text) || /^(true|false)$/.test(text)) return undefined;
+const serverSetting: RedactionRule = ({ name, text }) => {
+  if (HARMLESS_SERVER_SETTINGS.has(name) || isReference(text) || /^(true|false)$/.test(text))
+    return undefined;
   if (name === 'headers' && referringHeaders.safeParse(parseJson(text)).success) return undefined;
   return unknownWithParts(text);
 };
 
-const sealOption: Rule = (leaf) => {
+const sealOption: RedactionRule = (leaf) => {
   const [, config, option = ''] = namesFrom('unseal', leaf.fields);
   return config !== 'config' || isHarmlessSealOption(option, leaf.text) ? undefined : secret(leaf);
 };
@@ -74,7 +75,7 @@ const sealOption: Rule = (leaf) => {
 /** Requests that set up mounts, logins and policies. All others write secrets. */
 const SET_UP = /^(sys\/|auth\/[^/]+\/(role|config)\b)/;
 
-const request: Rule = (leaf) => {
+const request: RedactionRule = (leaf) => {
   const { name, text, fields } = leaf;
   // selfInit, requests, and a field of the request.
   const [, , body, inBody] = namesFrom('selfInit', fields);
@@ -87,7 +88,7 @@ const request: Rule = (leaf) => {
 /** Maps of volumes whose keys a driver defines. */
 const DRIVER_OPTIONS: ReadonlySet<string> = new Set(['volumeAttributes', 'options']);
 
-const kubernetesField: Rule = (leaf) => {
+const kubernetesField: RedactionRule = (leaf) => {
   const { name, owner, text, fields } = leaf;
   const parent = fields[1]?.name ?? '';
   if (DRIVER_OPTIONS.has(parent)) return {};
@@ -98,7 +99,7 @@ const kubernetesField: Rule = (leaf) => {
 };
 
 function isKnownField({ name, text, isNumber }: Leaf, parent: string): boolean {
-  if (name === 'path') return parent !== 'httpGet' || PROBE_PATH.test(text);
+  if (name === 'path') return parent !== 'httpGet' || OWN_PROBE_PATH.test(text);
   return isNumber || KUBERNETES_FIELDS.has(name) || KUBERNETES_MAPS.has(parent);
 }
 
@@ -109,18 +110,18 @@ function argument({ text, previous }: Leaf): Hidden | undefined {
 }
 
 /** Not looked for in logs: annotations often repeat the names of clusters and namespaces. */
-const annotation: Rule = ({ name }) => (isHarmlessAnnotation(name) ? undefined : {});
+const annotation: RedactionRule = ({ name }) => (isHarmlessAnnotation(name) ? undefined : {});
 
 /** The names of the fields from the outermost one with this name inwards. */
-function namesFrom(outermost: string, fields: readonly Field[]): string[] {
+function namesFrom(outermost: string, fields: readonly ObjectField[]): string[] {
   const names = fields.map(({ name }) => name).reverse();
   return names.slice(names.indexOf(outermost));
 }
 
-const each = (rule: Rule, ...names: readonly string[]) => names.map((name) => [name, rule] as const);
+const each = (rule: RedactionRule, ...names: readonly string[]) => names.map((name) => [name, rule] as const);
 
 /** By the name of the field, which is the same in the spec and in the objects that the operator makes of it. */
-const RULES: ReadonlyMap<string, Rule> = new Map([
+const RULES: ReadonlyMap<string, RedactionRule> = new Map([
   ...each(serverSetting, 'configuration'),
   ...each(sealOption, 'unseal'),
   ...each(request, 'selfInit'),
@@ -139,6 +140,6 @@ const RULES: ReadonlyMap<string, Rule> = new Map([
 ]);
 
 /** The rule for everything in a field of this name; undefined unless it is free-form. */
-export function ruleFor(name: string): Rule | undefined {
+export function ruleFor(name: string): RedactionRule | undefined {
   return RULES.get(name);
 }

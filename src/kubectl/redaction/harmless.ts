@@ -26,7 +26,7 @@ export function isHarmlessSealOption(name: string, value: unknown): boolean {
 }
 
 /** Settings of the server, its audit devices, plugins and telemetry. An audit device's `prefix` and `uri` may carry a token. */
-export const SERVER_SETTINGS: ReadonlySet<string> = new Set([
+export const HARMLESS_SERVER_SETTINGS: ReadonlySet<string> = new Set([
   ...['log_level', 'log_format', 'log_requests_level', 'log_file', 'cluster_name', 'cache_size'],
   ...['default_lease_ttl', 'max_lease_ttl', 'default_max_request_duration', 'detect_deadlocks'],
   ...['file_path', 'mode', 'format', 'facility', 'address', 'socket_type', 'write_timeout'],
@@ -69,7 +69,7 @@ export const KUBERNETES_FIELDS: ReadonlySet<string> = new Set([
 export const KUBERNETES_MAPS: ReadonlySet<string> = new Set(['matchLabels', 'labels', 'requests', 'limits']);
 
 /** The paths of our own probes. */
-export const PROBE_PATH = /^\/(healthz|readyz|v1\/sys\/health(\?\w+=(true|\d{3})(&\w+=(true|\d{3}))*)?)$/;
+export const OWN_PROBE_PATH = /^\/(healthz|readyz|v1\/sys\/health(\?\w+=(true|\d{3})(&\w+=(true|\d{3}))*)?)$/;
 
 /** Annotations of the operator, of Kubernetes, and of the tools whose effect on a cluster we know. */
 const ANNOTATIONS: readonly RegExp[] = [

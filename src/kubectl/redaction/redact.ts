@@ -1,5 +1,5 @@
 import { isRecord } from '../../base/json.ts';
-import { ruleFor, secret, type Field, type Rule } from './free-form.ts';
+import { ruleFor, secret, type ObjectField, type RedactionRule } from './free-form.ts';
 import { isHarmlessSealOption, isSecretName } from './harmless.ts';
 
 /** Replaces a secret. */
@@ -84,9 +84,9 @@ function formsOf(text: string): string[] {
 /** Where a value stands. */
 interface Place {
   /** The fields that lead to it, the innermost first. */
-  readonly fields: readonly Field[];
+  readonly fields: readonly ObjectField[];
   /** That of the outermost free-form field among them. */
-  readonly rule?: Rule | undefined;
+  readonly rule?: RedactionRule | undefined;
   /** The item before it in a list. */
   readonly previous?: unknown;
   /** Gets each text that has to be hidden in logs too. */
@@ -101,7 +101,7 @@ function mask(value: unknown, place: Place): unknown {
   return typeof value === 'string' || typeof value === 'number' ? maskLeaf(value, place) : value;
 }
 
-function maskFields(owner: Field['owner'], { fields, rule, found }: Place): object {
+function maskFields(owner: ObjectField['owner'], { fields, rule, found }: Place): object {
   const kept = Object.entries(owner).filter(([name]) => !LEFT_OUT.has(name));
   return Object.fromEntries(
     kept.map(([name, value]) => {
@@ -134,7 +134,7 @@ function maskLeaf(value: string | number, { fields, rule, previous, found }: Pla
 const VOLUMES: ReadonlySet<string> = new Set(['secret', 'serviceAccountToken']);
 
 /** Whether the whole value of a field is secret: by its name, or by that of the variable whose value it is. */
-function isSecretField(name: string, value: unknown, owner: Field['owner']): boolean {
+function isSecretField(name: string, value: unknown, owner: ObjectField['owner']): boolean {
   if (value === undefined || typeof value === 'boolean') return false;
   if (typeof value === 'object' && VOLUMES.has(name)) return false;
   return isSecretName(name === 'value' && typeof owner.name === 'string' ? owner.name : name);

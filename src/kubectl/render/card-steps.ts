@@ -5,7 +5,7 @@ import { breakCommand, WIDTH, wrap } from '../../base/layout.ts';
 import type { Card, CardSeal } from '../state/card.ts';
 
 /** One step of a restore without Kubernetes. */
-export interface Step {
+export interface CardStep {
   readonly title: string;
   readonly commands: readonly string[];
 }
@@ -13,7 +13,7 @@ export interface Step {
 const ADDRESS = 'http://127.0.0.1:8200';
 
 /** The way back into a new Kubernetes cluster; undefined for external servers. */
-export function kubernetesStepOf({ namespace, cluster, copy, seal, isExternal }: Card): Step | undefined {
+export function kubernetesStepOf({ namespace, cluster, copy, seal, isExternal }: Card): CardStep | undefined {
   if (isExternal === true) return undefined;
   const source = copy === undefined ? '{}' : `{ copy: ${copy} }`;
   const load = `kubectl openbao seal-key load … --namespace=${namespace} --for=${cluster}`;
@@ -36,7 +36,7 @@ export function isLocalBuild(executorImage: string): boolean {
 }
 
 /** The steps from an empty folder to a server with the data of a backup. */
-export function stepsOf(card: Card): Step[] {
+export function stepsOf(card: Card): CardStep[] {
   const { settings, seal, images, credentials } = card;
   const pull = isLocalBuild(images.executor) ? '--pull=never ' : '';
   const executor = `run --rm ${pull}--network container:bao ${shellWord(images.executor)}`;
@@ -84,7 +84,7 @@ export function stepsOf(card: Card): Step[] {
   ];
 }
 
-const UNSEAL: Step = {
+const UNSEAL: CardStep = {
   title: 'When it prints "is sealed": in another terminal, once per unseal key',
   commands: ['docker exec -it bao bao operator unseal'],
 };

@@ -5,7 +5,7 @@ import { dataOfKeys, formatSealKeyFile } from '../../seal-keys/key-file.ts';
 import { CronJob, Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { WIDTH } from '../../base/layout.ts';
-import type { Access, Reader } from '../connection/access.ts';
+import type { Access, ReadOnlyClient } from '../connection/access.ts';
 import { readCard, type Card } from '../state/card.ts';
 import { apiWith, stateOf } from '../testing/states.ts';
 import { stepsOf } from './card-steps.ts';
@@ -31,7 +31,7 @@ const SECRETS: Record<string, Record<string, string>> = {
 };
 
 /** A client for this cluster. */
-function accessTo(secrets: typeof SECRETS = SECRETS): Access<Reader> {
+function accessTo(secrets: typeof SECRETS = SECRETS): Access<ReadOnlyClient> {
   const containers = [{ name: 'backup', image: 'ghcr.io/example/backup-executor:0.2.0' }];
   const cronJob = { spec: { jobTemplate: { spec: { template: { spec: { containers } } } } } };
   const kube = apiWith(pods);

@@ -11,7 +11,7 @@ import { shortId } from '../../archive/short-id.ts';
 import { wrap } from '../../base/layout.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { warningsAbout } from '../state/candidates.ts';
-import { isOfOtherCluster, type SelectedBackup } from '../state/choose-backup.ts';
+import { isOfOtherCluster, type ChosenBackup } from '../state/choose-backup.ts';
 import { ageOf } from '../../base/age.ts';
 
 /** Only the restore itself reads the keys of both sides. It is never forced, so the servers refuse a backup with other unseal keys. */
@@ -21,7 +21,7 @@ const KEYS =
 /** Describes what a restore will do, before the user confirms it. */
 export function describeRestore(
   cluster: Stored<OpenBaoCluster>,
-  { source, known }: SelectedBackup,
+  { source, known }: ChosenBackup,
   now: Date,
 ): string {
   const { name, namespace } = cluster.metadata;
@@ -58,7 +58,7 @@ export function describeRestore(
  */
 export function describePreviewCommand(
   cluster: Stored<OpenBaoCluster>,
-  selected: SelectedBackup,
+  selected: ChosenBackup,
   flags: readonly string[],
 ): string[] {
   if (shownSpecOf(cluster).backup === undefined) return [];
@@ -79,10 +79,7 @@ export function describePreviewCommand(
 }
 
 /** Undefined if only the executor can find the backup: `compare` takes no time. */
-function operandFor(
-  { status }: Stored<OpenBaoCluster>,
-  { source, known }: SelectedBackup,
-): string | undefined {
+function operandFor({ status }: Stored<OpenBaoCluster>, { source, known }: ChosenBackup): string | undefined {
   const key = source.key ?? known?.key;
   if (key !== undefined) return nameOf(key, status?.backup?.lastSuccess?.key ?? '');
   return source.before === undefined ? 'latest' : undefined;
@@ -93,7 +90,7 @@ function describeId(key = ''): string[] {
   return parseObjectKey(key) === undefined ? [] : [wrap(shortId(key), 10, 'ID')];
 }
 
-function describeBackup({ source, known }: SelectedBackup, now: Date): string[] {
+function describeBackup({ source, known }: ChosenBackup, now: Date): string[] {
   const latest =
     source.before === undefined ? 'the latest in the bucket' : `the latest before ${source.before}`;
   const which = wrap(source.key ?? latest, 10, 'Backup');

@@ -126,7 +126,7 @@ function certificateIn({ certificateExpiry: time }: Overview, now: Date): string
 }
 
 /** Milliseconds for which vanished backups are mentioned. */
-const LOSS_SHOWN = 7 * 24 * 3_600_000;
+const LOSS_SHOWN_MS = 7 * 24 * 3_600_000;
 
 function describeLoss({ count, overwritten }: NonNullable<Backups['lastLoss']>): string {
   const vanished = count > 0 ? [`${count} vanished from the bucket`] : [];
@@ -134,7 +134,7 @@ function describeLoss({ count, overwritten }: NonNullable<Backups['lastLoss']>):
 }
 
 function lossesIn({ unusable, lastLoss }: Backups, now: Date): string[] {
-  const isRecent = lastLoss !== undefined && now.getTime() - Date.parse(lastLoss.time) < LOSS_SHOWN;
+  const isRecent = lastLoss !== undefined && now.getTime() - Date.parse(lastLoss.time) < LOSS_SHOWN_MS;
   return [
     ...(unusable === undefined
       ? []

@@ -13,10 +13,10 @@ import type { Survey, SurveyedMember } from './survey.ts';
 import { waitUntil } from './wait.ts';
 
 /** Milliseconds for a new member to get a node, a volume and its image. */
-const START_TIMEOUT = 180_000;
+const START_TIMEOUT_MS = 180_000;
 
 /** What asking the disks needs. */
-export interface Asking extends Replacing {
+export interface AskDisksInput extends Replacing {
   readonly commands: Commands;
 }
 
@@ -31,7 +31,7 @@ const hasData = (member: SurveyedMember): boolean => isSurvivor(member) || membe
  * @throws {Failure} `config` if a member has data, or a majority has not shown its disks
  */
 export async function requireEmptyDisks(
-  ctx: Asking,
+  ctx: AskDisksInput,
   look: () => Promise<Survey>,
   plan: RescuePlan,
   { assumeEmpty = false }: RescueFlags,
@@ -43,11 +43,11 @@ export async function requireEmptyDisks(
     );
   const isSettled = (): boolean => notEmpty().some(hasData) || notEmpty().every(({ crashes }) => crashes);
   if (!assumeEmpty && !isSettled()) {
-    const limit = formatDuration(START_TIMEOUT);
+    const limit = formatDuration(START_TIMEOUT_MS);
     ctx.log(
       `waiting up to ${limit} for ${namesOf(notEmpty())} to start, to see that nothing is on the volume`,
     );
-    await waitUntil(ctx, START_TIMEOUT, async () => {
+    await waitUntil(ctx, START_TIMEOUT_MS, async () => {
       survey = await look();
       return isSettled();
     });

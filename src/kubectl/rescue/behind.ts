@@ -6,7 +6,7 @@ import { formatTime } from '../../base/units.ts';
 import { warning, type Words } from '../../base/words.ts';
 import { memberNodeIds } from '../../history/candidates.ts';
 import type { KnownBackup } from './bucket.ts';
-import type { Comparison, Difference } from './compare.ts';
+import type { DiskComparison, Difference } from './compare.ts';
 import type { RescuePlan } from './plan.ts';
 import { retainedVolumesOf, type Survey } from './survey.ts';
 
@@ -37,7 +37,7 @@ function describeBackup(backup: KnownBackup): string {
 /** All that has data which the survivors may lack, as a clause; undefined if there is nothing. */
 function describeNewer(
   { survivors, newer }: RescuePlan,
-  { backup, difference }: Comparison,
+  { backup, difference }: DiskComparison,
 ): string | undefined {
   const all = [
     ...newer.map(({ name, index }) => `${name} has index ${index}`),
@@ -54,7 +54,7 @@ function describeNewer(
 export function requireNotBehind(
   survey: Survey,
   plan: RescuePlan,
-  comparison: Comparison,
+  comparison: DiskComparison,
   commands: Commands,
 ): void {
   const newer = describeNewer(plan, comparison);
@@ -93,7 +93,7 @@ function choicesOf({ cluster, volumes, members }: Survey, backup: KnownBackup, r
 }
 
 /** What the survivors were compared with, and what they were not, for the question. */
-export function describeComparison(plan: RescuePlan, comparison: Comparison): Words[] {
+export function describeComparison(plan: RescuePlan, comparison: DiskComparison): Words[] {
   const { backup, difference, hasMembers, unknown } = comparison;
   const newer = describeNewer(plan, comparison);
   const how = hasMembers ? 'index and members' : 'index only';
@@ -108,7 +108,7 @@ export function describeComparison(plan: RescuePlan, comparison: Comparison): Wo
 }
 
 /** How to restore a backup whose data the survivors may lack; empty without one. It has to be named: the next backup becomes the latest. */
-export function describeNewerBackup({ backup, difference }: Comparison, commands: Commands): Words {
+export function describeNewerBackup({ backup, difference }: DiskComparison, commands: Commands): Words {
   if (backup === undefined || difference === undefined) return '';
   return warning(
     `a backup may have newer data. To restore it when the cluster is Ready:\n  ${commands.restore(backup.key)}`,
@@ -116,7 +116,7 @@ export function describeNewerBackup({ backup, difference }: Comparison, commands
 }
 
 /** A comparison for `--output json`. */
-export function comparisonData({ backup, difference, unknown }: Comparison): object {
+export function comparisonData({ backup, difference, unknown }: DiskComparison): object {
   return {
     compared: unknown === undefined,
     reason: unknown,

@@ -6,7 +6,7 @@ import { formatDuration } from '../../base/units.ts';
 import { readList } from '../jobs/list.ts';
 
 /** Milliseconds for the listing. The cluster is down meanwhile, and the executor would retry a store for longer. */
-const LISTING_TIMEOUT = 90_000;
+const LISTING_TIMEOUT_MS = 90_000;
 
 /** A backup that survivors are compared with. */
 export interface KnownBackup {
@@ -20,7 +20,7 @@ export interface KnownBackup {
 }
 
 /** What the bucket shows. */
-export interface Bucket {
+export interface BucketContents {
   /** The latest, followed by one that may be newer although its date says otherwise. */
   readonly backups: readonly KnownBackup[];
   /** Why that may not be all, as a clause; undefined if it is. */
@@ -31,20 +31,20 @@ export interface Bucket {
 export type ListBucket = (signal: AbortSignal) => Promise<ReportedResult | undefined>;
 
 /** Finds the newest backups. A bucket that cannot be listed is a result too: it must not prevent a rescue. */
-export async function readBucket(list: ListBucket, signal: AbortSignal): Promise<Bucket> {
-  const late = AbortSignal.timeout(LISTING_TIMEOUT);
+export async function readBucket(list: ListBucket, signal: AbortSignal): Promise<BucketContents> {
+  const late = AbortSignal.timeout(LISTING_TIMEOUT_MS);
   try {
     return bucketIn(await list(AbortSignal.any([signal, late])));
   } catch (error) {
     if (signal.aborted) throw error;
     if (late.aborted)
-      return { backups: [], unknown: `it was not listed within ${formatDuration(LISTING_TIMEOUT)}` };
+      return { backups: [], unknown: `it was not listed within ${formatDuration(LISTING_TIMEOUT_MS)}` };
     if (!(error instanceof Failure)) throw error;
     return { backups: [], unknown: withoutStop(error.message) };
   }
 }
 
-function bucketIn(report: ReportedResult = {}): Bucket {
+function bucketIn(report: ReportedResult = {}): BucketContents {
   const rows = readList(report).backups;
   const { latest = lastOrdinary(rows), doubt } = report.verdict ?? {};
   // Other doubts are about clones, earlier clusters and lost data, whose index says nothing about this log.

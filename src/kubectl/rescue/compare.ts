@@ -1,17 +1,17 @@
 import { parseObjectKey } from '../../archive/keys.ts';
 import { isOtherLog, sharesNoMember } from '../../history/raft-log.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
-import type { Bucket, KnownBackup } from './bucket.ts';
+import type { BucketContents, KnownBackup } from './bucket.ts';
 import type { Survivor } from './plan.ts';
 import type { RaftFile } from './raft-file.ts';
-import type { Probe } from './servers.ts';
+import type { MemberProbe } from './servers.ts';
 import type { Survey } from './survey.ts';
 
 /** Why the survivors may lack data of a backup. */
 export type Difference = 'Ahead' | 'OtherMembers' | 'OtherCluster' | 'WasAhead';
 
 /** The survivors' disks, held against the backups. */
-export interface Comparison {
+export interface DiskComparison {
   /** One with a difference if there is any, or else the latest; undefined if none is known. */
   readonly backup: KnownBackup | undefined;
   readonly difference: Difference | undefined;
@@ -31,8 +31,8 @@ const RECOVERED_MEMBERS_INDEX = 1;
 export function compareWithBackups(
   survey: Survey,
   survivors: readonly Survivor[],
-  bucket: Bucket,
-): Comparison {
+  bucket: BucketContents,
+): DiskComparison {
   const last = Math.max(...survivors.map(({ index }) => index));
   const probe = survey.members.find(({ name }) => name === survivors[0]?.name)?.probe;
   const compared = [...bucket.backups, ...backupInStatus(survey)].map((backup) => {
@@ -53,7 +53,7 @@ export function compareWithBackups(
  * The backup that the operator has found ahead of kept disks. It takes a rescue as the decision for the disks, so that backup counts even
  * if it cannot be listed now, or the disks have caught up with its index.
  */
-function openFinding({ cluster }: Survey): Pick<Comparison, 'backup' | 'difference'> | undefined {
+function openFinding({ cluster }: Survey): Pick<DiskComparison, 'backup' | 'difference'> | undefined {
   const { result, backup } = cluster.status?.diskCheck ?? {};
   if (result !== 'BackupAhead' || backup === undefined) return undefined;
   const finished = parseObjectKey(backup.key)?.time.toISOString();
@@ -70,7 +70,7 @@ function backupInStatus({ cluster }: Survey): KnownBackup[] {
 /** Whether a backup is of other servers than a disk. Their indexes then do not show which is newer. */
 function otherOrigin(
   { cluster }: Survey,
-  { file, clusterId }: Probe,
+  { file, clusterId }: MemberProbe,
   backup: BackupManifest,
 ): Difference | undefined {
   if (wasRebuiltFrom(cluster, backup)) return undefined;

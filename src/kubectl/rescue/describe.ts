@@ -30,7 +30,7 @@ export function warningsOnClaims({ members }: Survey): Words[] {
 }
 
 /** What a rescue is going to do, and what is lost. */
-export function describePlan(
+export function describeRescuePlan(
   { survivors, lost }: RescuePlan,
   { restores, cluster, mayListVolumes, members }: Survey,
 ): string {

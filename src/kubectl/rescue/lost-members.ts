@@ -3,9 +3,9 @@ import { PATHS } from '../../model/server-pod.ts';
 import type { Survey, SurveyedMember } from './survey.ts';
 
 /** Milliseconds for which a member that is not ready may just be restarting. */
-const START_TIME = 60_000;
+const START_TIME_MS = 60_000;
 /** Milliseconds for which a running member may just be too slow to run a command. */
-const SLOW_TIME = 5 * START_TIME;
+const SLOW_TIME_MS = 5 * START_TIME_MS;
 
 const SILENT = 'runs, but does not respond';
 
@@ -124,7 +124,7 @@ function mayBeAlive({ pod, probe, crashes, runsUnready }: SurveyedMember, now: D
   if (pod.ready) return true;
   if (crashes) return false;
   if (probe.role === 'silent') return !pod.down;
-  const timeout = probe.role === 'unreachable' && runsUnready ? SLOW_TIME : START_TIME;
+  const timeout = probe.role === 'unreachable' && runsUnready ? SLOW_TIME_MS : START_TIME_MS;
   return pod.problem === undefined && now.getTime() - pod.since.getTime() < timeout;
 }
 

@@ -1,12 +1,12 @@
 import { Failure } from '../../base/failure.ts';
 import { formatBytes } from '../../base/units.ts';
-import { hostOf, namesOf, RAFT_PORT } from '../../model/names.ts';
+import { memberHost, namesOf, RAFT_PORT } from '../../model/names.ts';
 import { isOldVolume, rescueRecordOf } from '../../model/old-volumes.ts';
 import { hasBegun } from '../../model/restores.ts';
 import { PATHS } from '../../model/server-pod.ts';
 import { isSurvivor, requireGone, requireNoSurvivorNamed, statesOf } from './lost-members.ts';
 import { COPY_PREFIX } from './scripts.ts';
-import { requireSealKey } from './seal-key.ts';
+import { requireSurvivorsUnseal } from './seal-key.ts';
 import type { RaftPeer } from './servers.ts';
 import type { Survey, SurveyedMember } from './survey.ts';
 
@@ -66,7 +66,7 @@ export function planRescue(survey: Survey, { lost = [], skipCopy }: RescueFlags)
   requireNoSurvivorNamed(survey, lost);
   const replaced = requireGone(survey, lost);
   requireNoRestore(survey);
-  requireSealKey(survey, survivors);
+  requireSurvivorsUnseal(survey, survivors);
   if (skipCopy !== true) for (const survivor of survivors) requireSpace(survivor, survivors.length);
   return {
     survivors: survivors.map((member) => ({
@@ -193,7 +193,7 @@ function requireSpace(member: SurveyedMember, survivors: number): void {
 function peersOf({ cluster }: Survey, survivors: readonly SurveyedMember[]): RaftPeer[] {
   return survivors.map((member, rank) => ({
     id: member.name,
-    address: `${hostOf(namesOf(cluster), member.name)}:${RAFT_PORT}`,
+    address: `${memberHost(namesOf(cluster), member.name)}:${RAFT_PORT}`,
     non_voter: rank > 1 || (rank === 1 && !hasVote(member)),
   }));
 }

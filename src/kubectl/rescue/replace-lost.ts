@@ -10,7 +10,7 @@ import { PersistentVolume } from './survey.ts';
 import { waitUntil, type Waiting } from './wait.ts';
 
 /** Milliseconds for Kubernetes to remove a claim that no pod uses. */
-const DELETE_TIMEOUT = 120_000;
+const DELETE_TIMEOUT_MS = 120_000;
 
 /** What replacing needs. */
 export interface Replacing extends Waiting {
@@ -52,7 +52,7 @@ export async function replaceLost(ctx: Replacing, lost: readonly LostMember[]): 
     await client.delete(kind, { namespace, name }, { uid, gracePeriodSeconds: 0 }, signal);
   }
   for (const object of objects) {
-    if (await waitUntil(ctx, DELETE_TIMEOUT, () => isGone(object))) continue;
+    if (await waitUntil(ctx, DELETE_TIMEOUT_MS, () => isGone(object))) continue;
     const { kind, name } = object;
     throw new Failure('kubernetes-refused', `${kind.kind} ${name} is still being deleted`, {
       hint: `Look for finalizers with kubectl describe ${kind.plural} ${name}, and run this command again.`,

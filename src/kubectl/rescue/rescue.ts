@@ -8,27 +8,27 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { isReady } from '../../model/members.ts';
 import { PATHS } from '../../model/server-pod.ts';
 import { warning } from '../../base/words.ts';
-import { requireEmptyDisks, type Asking } from './ask-disks.ts';
+import { requireEmptyDisks, type AskDisksInput } from './ask-disks.ts';
 import { describeComparison, requireNotBehind } from './behind.ts';
 import { readBucket, type ListBucket } from './bucket.ts';
-import { compareWithBackups, type Comparison } from './compare.ts';
-import { describeMembers, describePlan, warningsOnClaims } from './describe.ts';
+import { compareWithBackups, type DiskComparison } from './compare.ts';
+import { describeMembers, describeRescuePlan, warningsOnClaims } from './describe.ts';
 import { isSurvivor } from './lost-members.ts';
 import { recordOldVolumes } from './old-volumes.ts';
 import { planRescue, type RescueFlags, type RescuePlan } from './plan.ts';
 import { replaceLost } from './replace-lost.ts';
-import { requireSealKey } from './seal-key.ts';
-import type { Servers } from './servers.ts';
+import { requireSurvivorsUnseal } from './seal-key.ts';
+import type { RescuedServers } from './servers.ts';
 import { surveyCluster, type Sources, type Survey } from './survey.ts';
 import { waitUntil } from './wait.ts';
 
 /** Milliseconds for the survivors to elect a leader, and again for the others to join. */
-const RECOVERY_TIMEOUT = 600_000;
+const RECOVERY_TIMEOUT_MS = 600_000;
 
 /** What a rescue works with. */
-export interface RescueContext extends Asking {
-  readonly client: Asking['client'] & Sources['client'];
-  readonly servers: Servers;
+export interface RescueContext extends AskDisksInput {
+  readonly client: AskDisksInput['client'] & Sources['client'];
+  readonly servers: RescuedServers;
   readonly listBucket: ListBucket;
   /** Whether the log goes to a terminal. */
   readonly isTerminal?: boolean;
@@ -38,7 +38,7 @@ export interface RescueContext extends Asking {
 
 /** What a rescue has done. */
 export interface Rescued extends RescuePlan {
-  readonly comparison: Comparison;
+  readonly comparison: DiskComparison;
 }
 
 /**
@@ -62,7 +62,7 @@ export async function rescue(
   const bucket = await readBucket(ctx.listBucket, ctx.signal);
   const comparison = compareWithBackups(survey, plan.survivors, bucket);
   if (flags.allowBehind !== true) requireNotBehind(survey, plan, comparison, ctx.commands);
-  log(describePlan(plan, survey));
+  log(describeRescuePlan(plan, survey));
   for (const line of describeComparison(plan, comparison)) log(line);
   await ctx.confirm();
   const verify = async (): Promise<Survey> => {
@@ -86,7 +86,7 @@ export async function rescue(
   await replaceLost(ctx, plan.lost);
   const asked = await requireEmptyDisks(ctx, look, plan, flags);
   // That may have taken minutes too.
-  requireSealKey(asked, asked.members.filter(isSurvivor));
+  requireSurvivorsUnseal(asked, asked.members.filter(isSurvivor));
   await recordOldVolumes(ctx, last, plan);
   await Promise.all(
     plan.survivors.map(({ name, index }) => servers.restartWithPeers(name, index, plan.peers)),
@@ -120,7 +120,7 @@ export async function untilRescued(
     for (const name of voters) if ((await servers.probe(name)).role === 'leader') leader = name;
     return leader !== '';
   };
-  if (!(await waitUntil(ctx, RECOVERY_TIMEOUT, hasLeader))) {
+  if (!(await waitUntil(ctx, RECOVERY_TIMEOUT_MS, hasLeader))) {
     throw new Failure('no-leader', `${voters.join(' and ')}: no leader after the restart`, {
       hint: `Keep all volumes, and see kubectl logs ${voters[0] ?? ''}. Run this command again when the cause is fixed.`,
     });
@@ -131,7 +131,7 @@ export async function untilRescued(
   const isWhole = async (): Promise<boolean> =>
     (await client.list(Pod, { namespace, labels })).every(isReady) &&
     isTrue((await client.get(OpenBaoClusters, metadata))?.status?.conditions, 'Ready');
-  if (await waitUntil(ctx, RECOVERY_TIMEOUT, isWhole)) return leader;
+  if (await waitUntil(ctx, RECOVERY_TIMEOUT_MS, isWhole)) return leader;
   throw new Failure('server-sealed', `${leader} serves the rescued data, but the cluster is not Ready`, {
     hint: 'Back up now. The other members join when they run: kubectl openbao status shows what they wait for.',
   });

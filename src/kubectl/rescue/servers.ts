@@ -9,7 +9,7 @@ import { readRaftFile, type RaftFile } from './raft-file.ts';
 import { COPY, DISABLE_PEERS, PROBE, READ_BLOCK, RESTART_WITH_PEERS } from './scripts.ts';
 
 /** What a member's container reports. */
-export interface Probe {
+export interface MemberProbe {
   /** `silent`: the container runs, but OpenBao does not respond. `unreachable`: no command runs in it. */
   readonly role: 'leader' | 'standby' | 'sealed' | 'empty' | 'silent' | 'unreachable';
   /** Why it is unreachable. */
@@ -39,20 +39,20 @@ export interface RaftPeer {
 /** Reads the servers of a cluster, by pod name. */
 export interface ServerReader {
   /** @throws {Failure} `config` for an image without the needed programs, `kubernetes-refused` without the right to exec */
-  probe(pod: string): Promise<Probe>;
+  probe(pod: string): Promise<MemberProbe>;
 }
 
 /** Also changes them. Each method throws a {@link Failure} if its script fails. */
-export interface Servers extends ServerReader {
+export interface RescuedServers extends ServerReader {
   copy(pod: string, folder: string): Promise<void>;
   restartWithPeers(pod: string, index: number, peers: readonly RaftPeer[]): Promise<void>;
   disablePeers(pod: string): Promise<void>;
 }
 
 /** Milliseconds for a short script. A dead node never responds. */
-const SCRIPT_TIMEOUT = 20_000;
+const SCRIPT_TIMEOUT_MS = 20_000;
 /** Milliseconds for a copy: many gigabytes on a slow disk. */
-const COPY_TIMEOUT = 3_600_000;
+const COPY_TIMEOUT_MS = 3_600_000;
 
 const statusSchema = z.object({
   initialized: z.boolean(),
@@ -63,14 +63,14 @@ const statusSchema = z.object({
 });
 
 /** A probe without any facts. */
-export function unreachable(error: string): Probe {
+export function unreachable(error: string): MemberProbe {
   const nothing = { index: 0, dataBytes: 0, freeBytes: 0, copies: [], keys: {}, hasPeersFile: false };
   return { role: 'unreachable', error, ...nothing };
 }
 
 /** Reaches servers by scripts in their containers, which needs neither a login nor a leader. */
-export function serversThrough(exec: Exec, signal: AbortSignal): Servers {
-  const run = async (pod: string, script: string, args: readonly string[], timeout = SCRIPT_TIMEOUT) => {
+export function serversThrough(exec: Exec, signal: AbortSignal): RescuedServers {
+  const run = async (pod: string, script: string, args: readonly string[], timeout = SCRIPT_TIMEOUT_MS) => {
     const late = AbortSignal.timeout(timeout);
     const command = ['sh', '-c', script, 'sh', PATHS.data, ...args];
     const { code, output, errors } = await exec(pod, command, AbortSignal.any([signal, late])).catch(
@@ -82,7 +82,7 @@ export function serversThrough(exec: Exec, signal: AbortSignal): Servers {
     if (code !== 0) throw execFailure(pod, kubectlError(errors));
     return output;
   };
-  const probe = async (pod: string): Promise<Probe> => {
+  const probe = async (pod: string): Promise<MemberProbe> => {
     const found = parseProbe(pod, await run(pod, PROBE, [PATHS.unseal]));
     if (found.role !== 'standby' && found.role !== 'sealed') return found;
     const file = await readRaftFile(async (size, block) =>
@@ -97,7 +97,7 @@ export function serversThrough(exec: Exec, signal: AbortSignal): Servers {
         return unreachable(error.problem);
       }),
     copy: async (pod, folder) => {
-      await run(pod, COPY, [folder], COPY_TIMEOUT);
+      await run(pod, COPY, [folder], COPY_TIMEOUT_MS);
     },
     restartWithPeers: async (pod, index, peers) => {
       await run(pod, RESTART_WITH_PEERS, [String(index), JSON.stringify(peers)]);
@@ -124,7 +124,7 @@ function imageFailure(pod: string, lacking: string): Failure {
   });
 }
 
-function parseProbe(pod: string, output: string): Probe {
+function parseProbe(pod: string, output: string): MemberProbe {
   const [head = '', ...rest] = output.split('\n\n');
   const lines = head.split('\n').map((line) => line.split(' '));
   const all = (name: string): string[][] =>
@@ -144,7 +144,7 @@ function parseProbe(pod: string, output: string): Probe {
   };
 }
 
-function roleOf({ initialized, sealed, is_self: leads }: z.infer<typeof statusSchema>): Probe['role'] {
+function roleOf({ initialized, sealed, is_self: leads }: z.infer<typeof statusSchema>): MemberProbe['role'] {
   if (!initialized) return 'empty';
   if (sealed) return 'sealed';
   return leads ? 'leader' : 'standby';

@@ -6,14 +6,14 @@ import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../kube/kind
 import type { Kind, Stored, Wire } from '../../kube/object.ts';
 import { auditVolumeOf } from '../../model/audit-volume.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { observeMembers, serverOf, type Member } from '../../model/members.ts';
+import { observeMembers, serverContainerStatus, type Member } from '../../model/members.ts';
 import { memberNames, memberSets, namesOf, volumeOf } from '../../model/names.ts';
 import { rescueRecordOf } from '../../model/old-volumes.ts';
 import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import { turnOf } from '../../model/server-pod.ts';
-import type { Reader } from '../connection/access.ts';
+import type { ReadOnlyClient } from '../connection/access.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
-import { unreachable, type Probe, type ServerReader } from './servers.ts';
+import { unreachable, type MemberProbe, type ServerReader } from './servers.ts';
 
 export type PersistentVolume = Wire<V1PersistentVolume>;
 export const PersistentVolume: Kind<PersistentVolume> = {
@@ -38,7 +38,7 @@ export interface SurveyedMember {
   readonly auditClaim: Stored<PersistentVolumeClaim> | undefined;
   /** Names of retained PersistentVolumes that were bound to an earlier claim of this member, since the last rescue. */
   readonly earlierVolumes: readonly string[];
-  readonly probe: Probe;
+  readonly probe: MemberProbe;
 }
 
 /** All that a rescue depends on, at one moment. */
@@ -57,7 +57,7 @@ export interface Survey {
 
 /** What a survey reads from. */
 export interface Sources {
-  readonly client: Reader;
+  readonly client: ReadOnlyClient;
   readonly servers: ServerReader;
   readonly now: () => Date;
 }
@@ -128,7 +128,7 @@ async function surveyMembers(
   const surveyed = await Promise.all(
     members.map(async (member) => {
       const pod = pods.find(({ metadata }) => metadata.name === member.name);
-      const server = pod && serverOf(pod);
+      const server = pod && serverContainerStatus(pod);
       return {
         ...member,
         node: pod?.spec?.nodeName,
@@ -146,11 +146,11 @@ function whyDown(pod: Member | undefined): string {
   return pod === undefined ? 'it has no pod' : (pod.problem ?? 'it does not run');
 }
 
-function runsUnready(server: ReturnType<typeof serverOf>): boolean {
+function runsUnready(server: ReturnType<typeof serverContainerStatus>): boolean {
   return server?.state?.running !== undefined && !server.ready;
 }
 
-function hasFailedSince(server: ReturnType<typeof serverOf>, since: Date | undefined): boolean {
+function hasFailedSince(server: ReturnType<typeof serverContainerStatus>, since: Date | undefined): boolean {
   const { exitCode = 0, startedAt = '' } = server?.lastState?.terminated ?? {};
   return exitCode !== 0 && since !== undefined && new Date(startedAt) >= since;
 }

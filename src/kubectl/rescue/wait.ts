@@ -1,5 +1,5 @@
 /** Milliseconds between checks. */
-const POLL_INTERVAL = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 
 /** The clock of a wait. */
 export interface Waiting {
@@ -17,7 +17,7 @@ export async function waitUntil(
   const end = now().getTime() + timeout;
   while (!(await check())) {
     if (now().getTime() >= end) return false;
-    await sleep(POLL_INTERVAL, signal);
+    await sleep(POLL_INTERVAL_MS, signal);
   }
   return true;
 }

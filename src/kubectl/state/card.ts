@@ -19,12 +19,12 @@ import { isPartOf, namesOf } from '../../model/names.ts';
 import type { ReportedDoubt } from '../../api/report.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import type { RehearsalStatus } from '../../health/rehearsals.ts';
-import { digestOf, keyIn, retiredKeysIn } from '../../seal-keys/keys.ts';
+import { digestOf, sealKeyIn, retiredKeysIn } from '../../seal-keys/keys.ts';
 import { imageIn } from '../../model/server-pod.ts';
 import { Pod, type Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { action, commandOf } from '../../advice/actions.ts';
-import type { Access, Reader } from '../connection/access.ts';
+import type { Access, ReadOnlyClient } from '../connection/access.ts';
 import { Redactor, redactSealOptions } from '../redaction/redact.ts';
 import { MEMBER_PODS } from './cluster-state.ts';
 import { backupForCard, mayBeOfEmptyCluster, wasPassedOver, type CardBackup } from './card-backup.ts';
@@ -85,7 +85,7 @@ export interface CardSeal {
  * @throws {Failure} `config` where there is no backup to recover from
  */
 export async function readCard(
-  access: Access<Reader>,
+  access: Access<ReadOnlyClient>,
   cluster: Stored<OpenBaoCluster>,
   copy?: string,
 ): Promise<Card> {
@@ -136,7 +136,10 @@ function acceptedIn({ metadata }: Stored<OpenBaoCluster>): Record<string, string
   return accepted === undefined ? {} : { [SETTINGS.acceptedBackup.flag]: accepted };
 }
 
-async function latestIn(resource: Stored<OpenBaoCluster>, access: Access<Reader>): Promise<CardBackup> {
+async function latestIn(
+  resource: Stored<OpenBaoCluster>,
+  access: Access<ReadOnlyClient>,
+): Promise<CardBackup> {
   const cluster = resource.metadata.name;
   const latest = backupForCard(resource, await listIfAllowed(access, OpenBaoRestores, []));
   if (latest !== undefined) return latest;
@@ -173,14 +176,17 @@ function latestInCopy(
  * The image that makes the backups.
  * @throws {Failure} `config` for a cluster without `spec.backup`
  */
-async function executorImage(access: Access<Reader>, cluster: Stored<OpenBaoCluster>): Promise<string> {
+async function executorImage(
+  access: Access<ReadOnlyClient>,
+  cluster: Stored<OpenBaoCluster>,
+): Promise<string> {
   const { jobTemplate } = (await findBackupCronJob(access, cluster)).spec;
   return executorIn(jobTemplate)?.image ?? '';
 }
 
 /** The image that the members run, or one with the version of the external servers. */
 async function openbaoImage(
-  access: Access<Reader>,
+  access: Access<ReadOnlyClient>,
   cluster: Stored<OpenBaoCluster>,
   { image, version }: ClusterSpec,
 ): Promise<string> {
@@ -214,7 +220,7 @@ function settingsFor(target: Target): Record<string, string> {
 }
 
 async function credentialsOf(
-  access: Access<Reader>,
+  access: Access<ReadOnlyClient>,
   namespace: string,
   {
     provider,
@@ -237,7 +243,7 @@ interface Sealed {
   readonly backup: BackupMade;
 }
 
-async function sealOf(access: Access<Reader>, sealed: Sealed): Promise<CardSeal> {
+async function sealOf(access: Access<ReadOnlyClient>, sealed: Sealed): Promise<CardSeal> {
   const { spec, openbao, backup } = sealed;
   const ids = { keyId: backup.sealKeyId, previousKeyId: backup.rootSealKeyId };
   // Shamir is the only seal without a key of its own.
@@ -251,7 +257,10 @@ async function sealOf(access: Access<Reader>, sealed: Sealed): Promise<CardSeal>
   return { type, ...ids, secret: credentialsSecretRef?.name, configuration: shown };
 }
 
-async function staticSealOf(access: Access<Reader>, { cluster, spec, backup }: Sealed): Promise<CardSeal> {
+async function staticSealOf(
+  access: Access<ReadOnlyClient>,
+  { cluster, spec, backup }: Sealed,
+): Promise<CardSeal> {
   const { namespace, unsealKey: secret } = namesOf(cluster);
   const found = await readSecretIfAllowed(access.client, { namespace, name: secret });
   const key = keyWithId(found, spec, backup.sealKeyId);
@@ -276,7 +285,7 @@ function keyWithId(
   id: string | undefined,
 ): Buffer | undefined {
   const retired = secret ? retiredKeysIn(secret).get(id ?? '') : undefined;
-  return retired ?? currentKeyWithId(secret ? keyIn(secret) : undefined, spec, id);
+  return retired ?? currentKeyWithId(secret ? sealKeyIn(secret) : undefined, spec, id);
 }
 
 function currentKeyWithId(

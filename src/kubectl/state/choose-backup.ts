@@ -23,7 +23,7 @@ import { nameOf } from '../../archive/backup-names.ts';
 import { candidatesInStatus, candidatesOfDoubt, isDamaged, lossIn, madeIn, refusal } from './candidates.ts';
 
 /** The flags that select a backup. */
-export interface BackupSelector {
+export interface SelectionFlags {
   readonly backup?: string | undefined;
   readonly before?: string | undefined;
   readonly asOf?: string | undefined;
@@ -32,7 +32,7 @@ export interface BackupSelector {
 }
 
 /** `spec.source` of an OpenBaoRestore, and the status entry of that backup. */
-export interface SelectedBackup {
+export interface ChosenBackup {
   readonly source: {
     readonly key?: string;
     readonly before?: string;
@@ -54,9 +54,9 @@ export interface SelectedBackup {
  */
 export function chooseBackup(
   cluster: Pick<OpenBaoCluster, 'status' | 'spec'>,
-  selector: BackupSelector,
+  selector: SelectionFlags,
   view: ChoiceView,
-): SelectedBackup {
+): ChosenBackup {
   if (selector.copy !== undefined) return inCopy(cluster, selector, selector.copy, view);
   const status = cluster.status?.backup ?? {};
   const { backup, before, asOf } = selector;
@@ -75,7 +75,7 @@ export function chooseBackup(
  */
 export function requireNotDiscarded(
   { metadata, status }: Pick<Stored<OpenBaoCluster>, 'metadata' | 'status'>,
-  { source, known }: SelectedBackup,
+  { source, known }: ChosenBackup,
   restores: readonly Stored<OpenBaoRestore>[],
   view: ChoiceView,
 ): void {
@@ -91,7 +91,7 @@ export function requireNotDiscarded(
 }
 
 /** The status describes the bucket as it is now, so the choice is left to the executor. */
-function inPast({ backup, before }: BackupSelector, asOf: string): SelectedBackup {
+function inPast({ backup, before }: SelectionFlags, asOf: string): ChosenBackup {
   const source = {
     ...(backup !== undefined && { key: backup }),
     ...(before !== undefined && { before: parseTime(before, '--before').toISOString() }),
@@ -103,10 +103,10 @@ function inPast({ backup, before }: BackupSelector, asOf: string): SelectedBacku
 /** The status describes the first store, so the executor chooses. Only a suspected loss is true of a copy too. */
 function inCopy(
   cluster: Pick<OpenBaoCluster, 'status' | 'spec'>,
-  { backup, before, asOf }: BackupSelector,
+  { backup, before, asOf }: SelectionFlags,
   copy: string,
   view: ChoiceView,
-): SelectedBackup {
+): ChosenBackup {
   findCopy(shownSpecOf(cluster).backup, copy, '--copy');
   const status = cluster.status?.backup ?? {};
   const lost = lossOfCopy(status, copy);
@@ -122,11 +122,11 @@ function lossOfCopy(status: BackupStatus, copy: string): string | undefined {
   return (lossIn(status) ?? copies?.find(({ name }) => name === copy)?.retentionHeld)?.message;
 }
 
-function byKey(key: string, status: BackupStatus): SelectedBackup {
+function byKey(key: string, status: BackupStatus): ChosenBackup {
   return { source: { key }, known: madeIn(key, status) };
 }
 
-function latest(status: BackupStatus, view: ChoiceView): SelectedBackup {
+function latest(status: BackupStatus, view: ChoiceView): ChosenBackup {
   requireNoDoubt(status, view);
   const { verdict, predecessor, lastSuccess } = status;
   const isPlain = predecessor === undefined && lastSuccess?.kind !== 'pre-restore';
@@ -137,7 +137,7 @@ function latest(status: BackupStatus, view: ChoiceView): SelectedBackup {
 }
 
 /** An executor before 0.3.0 reports no verdict, so its Job chooses. */
-function leftToExecutor(status: BackupStatus, view: ChoiceView): SelectedBackup {
+function leftToExecutor(status: BackupStatus, view: ChoiceView): ChosenBackup {
   const { predecessor, lastSuccess } = status;
   if (predecessor !== undefined && (lastSuccess !== undefined || hasSeveralPredecessors(status))) {
     const reason = 'the bucket also has backups of an earlier cluster with this name';
@@ -190,7 +190,7 @@ function isReportLost(status: BackupStatus): boolean {
   return [failedRuns(status).cause, status.targetFailure?.code].includes(REPORT_LOST);
 }
 
-function latestBefore(before: string, status: BackupStatus, view: ChoiceView): SelectedBackup {
+function latestBefore(before: string, status: BackupStatus, view: ChoiceView): ChosenBackup {
   const time = parseTime(before, '--before');
   const known = regularBackups(status).find((made) => Date.parse(made.time) < time.getTime());
   if (known === undefined) requireBackups(status);

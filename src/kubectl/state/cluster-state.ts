@@ -7,7 +7,7 @@ import { OpenBaoRestores } from '../../model/restores.ts';
 import { sealKeysOf } from '../../seal-keys/keys.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
 import type { ObservedCluster } from '../../advice/subject.ts';
-import { flagsTo, type Access, type Reader } from '../connection/access.ts';
+import { flagsTo, type Access, type ReadOnlyClient } from '../connection/access.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
 import { readOperatorStates, type OperatorState } from './operator.ts';
 
@@ -19,7 +19,7 @@ export interface ClusterState extends ObservedCluster {
 }
 
 /** Where and when the state is read. */
-export interface Scope {
+export interface StateScope {
   /** Namespace of the clusters; undefined for all namespaces. */
   readonly namespace: string | undefined;
   readonly operatorNamespace: string;
@@ -31,9 +31,9 @@ export const MEMBER_PODS = 'app.kubernetes.io/component=server';
 
 /** Reads the state of several clusters, with one list request for each kind. */
 export async function readClusterStates(
-  { client, typed }: Pick<Access<Reader>, 'client' | 'typed'>,
+  { client, typed }: Pick<Access<ReadOnlyClient>, 'client' | 'typed'>,
   clusters: readonly Stored<OpenBaoCluster>[],
-  { namespace, operatorNamespace, now }: Scope,
+  { namespace, operatorNamespace, now }: StateScope,
 ): Promise<ClusterState[]> {
   const unseen: string[] = [];
   const [pods, restores, operatorFor, sealKeys, lacksAdminSecret] = await Promise.all([
@@ -62,9 +62,9 @@ export async function readClusterStates(
 
 /** Reads the state of one cluster. */
 export async function readClusterState(
-  access: Pick<Access<Reader>, 'client' | 'typed'>,
+  access: Pick<Access<ReadOnlyClient>, 'client' | 'typed'>,
   cluster: Stored<OpenBaoCluster>,
-  scope: Omit<Scope, 'namespace'>,
+  scope: Omit<StateScope, 'namespace'>,
 ): Promise<ClusterState> {
   const [state] = await readClusterStates(access, [cluster], {
     ...scope,
@@ -75,7 +75,7 @@ export async function readClusterState(
 
 /** The operator does not watch Secrets, so its conditions lag behind a deleted key. */
 async function readSealKeys(
-  client: Reader,
+  client: ReadOnlyClient,
   cluster: Stored<OpenBaoCluster>,
 ): Promise<ClusterState['sealKeys']> {
   const { data: spec } = clusterSpecSchema.safeParse(cluster.spec);
@@ -87,7 +87,7 @@ async function readSealKeys(
   return sealKeysOf(spec, secret ?? undefined);
 }
 
-async function isAdminSecretGone(client: Reader, cluster: Stored<OpenBaoCluster>): Promise<boolean> {
+async function isAdminSecretGone(client: ReadOnlyClient, cluster: Stored<OpenBaoCluster>): Promise<boolean> {
   const { external, selfInit } = shownSpecOf(cluster);
   const hasOwnLogins = external !== undefined || Boolean(selfInit?.requests?.length);
   if (cluster.status?.initialized !== true || hasOwnLogins) return false;

@@ -12,14 +12,14 @@ import { parseJson } from '../../base/json.ts';
 import { executorIn } from '../../health/job-failure.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
 import { action, commandOf } from '../../advice/actions.ts';
-import { kubectlCommand, type Access, type Reader } from '../connection/access.ts';
+import { kubectlCommand, type Access, type ReadOnlyClient } from '../connection/access.ts';
 
 /**
  * The CronJob that makes the backups of a cluster.
  * @throws {Failure} `config` if there is none, with the cause from the status
  */
 export async function findBackupCronJob(
-  { client }: Pick<Access<Reader>, 'client'>,
+  { client }: Pick<Access<ReadOnlyClient>, 'client'>,
   cluster: Stored<OpenBaoCluster>,
 ): Promise<Stored<CronJob>> {
   const { namespace, backup } = namesOf(cluster);
@@ -50,7 +50,7 @@ export async function findBackupCronJob(
  * @throws {Failure} `config` if there is none
  */
 export async function findRehearsalCronJob(
-  access: Access<Reader>,
+  access: Access<ReadOnlyClient>,
   cluster: Stored<OpenBaoCluster>,
 ): Promise<Stored<CronJob>> {
   const { namespace, rehearsal, reader } = namesOf(cluster);
@@ -74,7 +74,7 @@ export async function findRehearsalCronJob(
  * @throws {Failure} `config` if a run might delete backups that the spec keeps
  */
 export async function findAppliedCronJob(
-  access: Access<Reader>,
+  access: Access<ReadOnlyClient>,
   cluster: Stored<OpenBaoCluster>,
 ): Promise<Stored<CronJob>> {
   const cronJob = await findBackupCronJob(access, cluster);
@@ -82,7 +82,7 @@ export async function findAppliedCronJob(
   return cronJob;
 }
 
-function staleRetention(access: Access<Reader>, cronJob: string): Failure {
+function staleRetention(access: Access<ReadOnlyClient>, cronJob: string): Failure {
   const command = commandOf(action('startJob', { cronJob, prefix: 'now' }), access.typed);
   return new Failure(
     'config',

@@ -5,14 +5,14 @@ import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { sleep } from '../../base/time.ts';
 import { warning, type Words } from '../../base/words.ts';
-import type { Access, Reader } from '../connection/access.ts';
+import type { Access, ReadOnlyClient } from '../connection/access.ts';
 
 /**
  * The clusters of a namespace, or of all.
  * @throws {Failure} if the CRD is not installed, or the user may not list them
  */
 export async function listClusters(
-  { client }: Pick<Access<Reader>, 'client'>,
+  { client }: Pick<Access<ReadOnlyClient>, 'client'>,
   namespace: string | undefined,
 ): Promise<Stored<OpenBaoCluster>[]> {
   try {
@@ -41,7 +41,7 @@ export async function listClusters(
  * @throws {Failure} `config` if there is no match, or more than one
  */
 export async function findCluster(
-  access: Pick<Access<Reader>, 'client' | 'namespace'>,
+  access: Pick<Access<ReadOnlyClient>, 'client' | 'namespace'>,
   name: string | undefined,
 ): Promise<Stored<OpenBaoCluster>> {
   const clusters = await listClusters(access, access.namespace);
@@ -69,7 +69,7 @@ const APPLY_SECONDS = 15;
  * `kubectl apply` still has the old target and credentials.
  */
 export async function findAppliedCluster(
-  access: Pick<Access<Reader>, 'client' | 'namespace'>,
+  access: Pick<Access<ReadOnlyClient>, 'client' | 'namespace'>,
   name: string | undefined,
   { log, signal }: { readonly log: (line: Words) => void; readonly signal: AbortSignal },
   wait = sleep,

@@ -1,11 +1,11 @@
 import { isRefusal } from '../../kube/failure.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { Kind, KubeObject, Ref, Stored } from '../../kube/object.ts';
-import type { Reader } from '../connection/access.ts';
+import type { ReadOnlyClient } from '../connection/access.ts';
 
 /** Lists a kind. If the user may not, adds it to `missing` and returns nothing. */
 export async function listIfAllowed<T extends KubeObject>(
-  { client, namespace }: { readonly client: Reader; readonly namespace: string | undefined },
+  { client, namespace }: { readonly client: ReadOnlyClient; readonly namespace: string | undefined },
   kind: Kind<T>,
   missing: string[],
   labels?: string,
@@ -21,7 +21,7 @@ export async function listIfAllowed<T extends KubeObject>(
 
 /** Reads a Secret: null if it does not exist, undefined if the user may not read it. */
 export async function readSecretIfAllowed(
-  client: Reader,
+  client: ReadOnlyClient,
   ref: Ref,
 ): Promise<Stored<Secret> | null | undefined> {
   try {

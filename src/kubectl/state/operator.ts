@@ -1,6 +1,6 @@
 import { Deployment } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { Reader } from '../connection/access.ts';
+import type { ReadOnlyClient } from '../connection/access.ts';
 import { listIfAllowed } from './if-allowed.ts';
 
 /** Whether an operator runs for a namespace. `unknown`: none is in the namespaces that the user may read. */
@@ -16,7 +16,7 @@ const CONTROLLERS = 'app.kubernetes.io/component=controller';
  * @returns a lookup by the namespace of a cluster
  */
 export async function readOperatorStates(
-  client: Reader,
+  client: ReadOnlyClient,
   likely: readonly string[],
 ): Promise<(namespace: string) => OperatorState> {
   const forbidden: string[] = [];

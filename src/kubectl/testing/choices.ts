@@ -1,6 +1,6 @@
 import type { ChoiceView } from '../../api/candidates.ts';
 import { shellWord } from '../../base/shell.ts';
-import { chooseBackup, type SelectedBackup } from '../state/choose-backup.ts';
+import { chooseBackup, type ChosenBackup } from '../state/choose-backup.ts';
 
 /** Shows each candidate with only the flags that select it. */
 export const FLAGS_ONLY: ChoiceView = {
@@ -12,6 +12,6 @@ export const FLAGS_ONLY: ChoiceView = {
 export function choose(
   cluster: Parameters<typeof chooseBackup>[0],
   selector: Parameters<typeof chooseBackup>[1],
-): SelectedBackup {
+): ChosenBackup {
   return chooseBackup(cluster, selector, FLAGS_ONLY);
 }

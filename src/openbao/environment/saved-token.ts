@@ -9,7 +9,7 @@ import { words, type Words } from '../../base/words.ts';
 import { variableIn, type Variable } from './variables.ts';
 
 /** Milliseconds for a token helper, which may ask for a passphrase. */
-const HELPER_TIMEOUT = 120_000;
+const HELPER_TIMEOUT_MS = 120_000;
 
 /**
  * The token that `bao` or `vault` would use, and where it is from: a variable, the token helper, or the file of the last login.
@@ -78,7 +78,7 @@ function runHelper(path: string, env: NodeJS.ProcessEnv): string {
     env,
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'inherit'],
-    timeout: HELPER_TIMEOUT,
+    timeout: HELPER_TIMEOUT_MS,
   });
   if (status === 0) return stdout.trim();
   const cause = (error as NodeJS.ErrnoException | undefined)?.code ?? `exit code ${String(status)}`;

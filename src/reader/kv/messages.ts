@@ -1,6 +1,6 @@
 /** The protobuf messages of KV version 2, and how the API shows them. */
 import type { Metadata, VersionState } from '../../archive/opened-backup.ts';
-import { fieldsOf, type Field } from '../../archive/protobuf.ts';
+import { parseFields, type ProtobufField } from '../../archive/protobuf.ts';
 import { UnknownLayout } from '../failures.ts';
 import { compareNames } from '../folders.ts';
 
@@ -21,10 +21,10 @@ const MAX_SECONDS = 253_402_300_799;
 
 /** A message whose fields are read on demand. A field that is missing has its default, as in protobuf. */
 class Message {
-  readonly #fields: readonly Field[];
+  readonly #fields: readonly ProtobufField[];
 
   constructor(bytes: Buffer) {
-    const fields = fieldsOf(bytes);
+    const fields = parseFields(bytes);
     if (fields === undefined) throw unknownFormat();
     this.#fields = fields;
   }
@@ -56,7 +56,7 @@ class Message {
       });
   }
 
-  #find(wanted: number): Field['value'] | undefined {
+  #find(wanted: number): ProtobufField['value'] | undefined {
     return this.#fields.findLast(({ number }) => number === wanted)?.value;
   }
 }

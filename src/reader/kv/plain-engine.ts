@@ -1,5 +1,5 @@
 import type { Values } from '../../archive/opened-backup.ts';
-import { keyOf, nameIn } from '../namespace-storage.ts';
+import { encodeKeyPart, decodeKeyPart } from '../namespace-storage.ts';
 import { valuesIn, type EngineInput } from './engine.ts';
 import { isBelowAny } from './selection.ts';
 
@@ -13,7 +13,7 @@ export class PlainEngine {
 
   constructor(input: EngineInput) {
     this.input = input;
-    this.#roots = input.selection.roots.map(keyOf);
+    this.#roots = input.selection.roots.map(encodeKeyPart);
   }
 
   /** Takes one of its entries. */
@@ -21,7 +21,7 @@ export class PlainEngine {
     const { prefix, selection, hold } = this.input;
     const path = key.slice(prefix.length);
     if (!isBelowAny(path, this.#roots)) return;
-    const name = nameIn(path);
+    const name = decodeKeyPart(path);
     this.secrets.set(name, selection.needsValues(name) ? hold(value) : undefined);
   }
 
@@ -29,6 +29,6 @@ export class PlainEngine {
   read(name: string): Values | undefined {
     const { prefix, keyring } = this.input;
     const value = this.secrets.get(name);
-    return valuesIn(value && keyring.decrypt(prefix + keyOf(name), value));
+    return valuesIn(value && keyring.decrypt(prefix + encodeKeyPart(name), value));
   }
 }

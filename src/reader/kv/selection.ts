@@ -1,4 +1,4 @@
-import type { Scope } from '../../archive/opened-backup.ts';
+import type { ReadScope } from '../../archive/opened-backup.ts';
 
 /** The scope of a comparison: all secrets in their latest versions. */
 export interface LatestScope {
@@ -6,17 +6,17 @@ export interface LatestScope {
 }
 
 /** The part of one KV engine that a scope covers. */
-export class Selection {
+export class KvSelection {
   /** The secrets or folders that are covered with all below them. The empty name is the whole engine. */
   readonly roots: readonly string[];
-  readonly kind: (Scope | LatestScope)['kind'];
+  readonly kind: (ReadScope | LatestScope)['kind'];
 
   /**
    * @param mount the path of the engine in its namespace
    * @param isInChild whether that is not the root namespace. Its path may be stored only later in the snapshot, so any beginning of
    *   the scope's path is taken for it.
    */
-  constructor(scope: Scope | LatestScope, mount: string, isInChild: boolean) {
+  constructor(scope: ReadScope | LatestScope, mount: string, isInChild: boolean) {
     this.kind = scope.kind;
     if (!('path' in scope) || mayBeBelow(scope, mount, isInChild)) {
       this.roots = [''];
@@ -40,7 +40,7 @@ export class Selection {
 }
 
 /** Whether a scope has the mounts below its path, and this may be one. Any path may be that of a child namespace. */
-function mayBeBelow(scope: Scope, mount: string, isInChild: boolean): boolean {
+function mayBeBelow(scope: ReadScope, mount: string, isInChild: boolean): boolean {
   return scope.kind === 'names' && scope.isRecursive && (isInChild || isBelowAny(mount, [scope.path]));
 }
 

@@ -2,13 +2,13 @@ import type { SecretLocation } from '../../api/recovered.ts';
 import type { Random } from '../../base/testing/oracle.ts';
 import { Kv1, type Kv2, type Version } from './kv.ts';
 import { Namespace } from './namespace.ts';
-import { CONFIDENTIAL, pathOf, type History } from './reading.ts';
+import { CONFIDENTIAL, pathOf, type ValuesByVersion } from './reading.ts';
 import { Storage } from './storage.ts';
 
 /** A secret as it was written. */
 export interface WrittenSecret {
   readonly location: SecretLocation;
-  readonly history: History;
+  readonly history: ValuesByVersion;
   /** The paths of its entries. The first makes it exist: its metadata, or its values in KV version 1. */
   readonly entries: readonly string[];
 }

@@ -2,20 +2,20 @@
 import { inspect } from 'node:util';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
 import type { SecretLocation } from '../../api/recovered.ts';
-import type { OpenedBackup, Scope } from '../../archive/opened-backup.ts';
+import type { OpenedBackup, ReadScope } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
-import { readBackup, type BackupInput, type ReadBackup } from '../read-backup.ts';
+import { readBackup, type SnapshotToRead, type ReadBackup } from '../read-backup.ts';
 import type { Storage } from './storage.ts';
 
 /** When the backups of tests were made, unless they say otherwise. */
 export const BACKUP_TIME = new Date('2026-06-01T00:00:00Z');
 /** The scope that has all. */
-export const EVERYTHING: Scope = { kind: 'everything' };
+export const EVERYTHING: ReadScope = { kind: 'everything' };
 /** Is part of every value that no failure may show. */
 export const CONFIDENTIAL = 'hush-hush';
 
 /** Lends the chunks in one buffer, and overwrites that after each, as the stores do. */
-export function lent(chunks: readonly Buffer[]): BackupInput['chunks'] {
+export function lent(chunks: readonly Buffer[]): SnapshotToRead['chunks'] {
   const memory = Buffer.alloc(Math.max(0, ...chunks.map(({ length }) => length)));
   async function* lend(): AsyncGenerator<Buffer> {
     for (const chunk of chunks) {
@@ -27,13 +27,13 @@ export function lent(chunks: readonly Buffer[]): BackupInput['chunks'] {
 }
 
 /** A snapshot of a storage, with its seal key. */
-export function inputOf(storage: Storage, changes: Partial<BackupInput> = {}): BackupInput {
+export function inputOf(storage: Storage, changes: Partial<SnapshotToRead> = {}): SnapshotToRead {
   const chunks = changes.chunks ?? lent([storage.snapshot()]);
   return { key: 'a.snap', keys: { sealKeys: [storage.sealKey] }, time: BACKUP_TIME, ...changes, chunks };
 }
 
 /** Makes a snapshot of a storage, and opens it. */
-export async function opened(storage: Storage, scope: Scope = EVERYTHING): Promise<ReadBackup['backup']> {
+export async function opened(storage: Storage, scope: ReadScope = EVERYTHING): Promise<ReadBackup['backup']> {
   return (await readBackup(inputOf(storage), scope)).backup;
 }
 
@@ -65,7 +65,7 @@ export function requireDiscreet(failure: Failure, { sealKey, rootKey }: Storage)
 }
 
 /** The values of a secret by the numbers of its versions, or under 0 in KV version 1. Destroyed ones are null. */
-export type History = Readonly<Record<string, unknown>>;
+export type ValuesByVersion = Readonly<Record<string, unknown>>;
 
 /**
  * Reads a secret as `recover` does, from the tables down.
@@ -75,7 +75,7 @@ export async function historyOf(
   backup: OpenedBackup,
   secret: SecretLocation,
   which: 'all' | 'latest' = 'all',
-): Promise<History | undefined> {
+): Promise<ValuesByVersion | undefined> {
   if (!(await hasEngine(backup, secret))) return undefined;
   if (secret.engine === 1) return await backup.readPlain(secret).then((values) => values && { 0: values });
   const metadata = await backup.metadata(secret);

@@ -1,5 +1,5 @@
 import { gunzipSync } from 'node:zlib';
-import { fieldsOf, type Field } from '../../archive/protobuf.ts';
+import { parseFields, type ProtobufField } from '../../archive/protobuf.ts';
 import { field, varint } from '../../archive/testing/entries.ts';
 import { isRecord, parseJson } from '../../base/json.ts';
 import type { Random } from '../../base/testing/oracle.ts';
@@ -36,7 +36,7 @@ function withOtherValue(random: Random, json: unknown): unknown {
 
 /** The same message with one field spoiled, replaced, repeated or left out. */
 function withOtherField(random: Random, message: Buffer): Buffer {
-  const fields = fieldsOf(message) ?? [];
+  const fields = parseFields(message) ?? [];
   if (fields.length === 0) return random.mutate(message, TOKENS);
   const chosen = random.pick(fields);
   const value =
@@ -48,7 +48,7 @@ function withOtherField(random: Random, message: Buffer): Buffer {
   return Buffer.concat(fields.flatMap((each) => (each === chosen ? replacement : each)).map(encode));
 }
 
-function encode({ number, value }: Field): Buffer {
+function encode({ number, value }: ProtobufField): Buffer {
   return typeof value === 'number'
     ? Buffer.concat([varint(number * 8), varint(value)])
     : field(number, value);

@@ -1,5 +1,5 @@
 /** How both programs show the result of `changes`. */
-import type { Change, Changes, ChangesProgress, Ending } from '../../api/changes.ts';
+import type { PathChange, PathChanges, ChangesProgress, Ending } from '../../api/changes.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import { printable } from '../../base/layout.ts';
 import { formatTime } from '../../base/units.ts';
@@ -18,12 +18,12 @@ export interface Recovery {
 }
 
 /** A result in which each change has the command that recovers its values. It is the JSON output. */
-export interface ShownChanges extends Changes {
-  readonly changes: readonly (Change & { readonly command?: string | undefined })[];
+export interface ShownChanges extends PathChanges {
+  readonly changes: readonly (PathChange & { readonly command?: string | undefined })[];
 }
 
 /** Adds the commands to a result. */
-export function withCommands(result: Changes, commandFor: (recovery: Recovery) => string): ShownChanges {
+export function withCommands(result: PathChanges, commandFor: (recovery: Recovery) => string): ShownChanges {
   const { onlyWithMount, path } = result;
   const what = { path: onlyWithMount ?? path, recursive: onlyWithMount === undefined ? undefined : true };
   const changes = result.changes.map((change) => {
@@ -40,7 +40,7 @@ export function describeProgress({ backup, number, total }: ChangesProgress): st
 }
 
 /** The changes, each with its command, and the backups that were not read. */
-export function describeChanges(result: ShownChanges): Words {
+export function describePathChanges(result: ShownChanges): Words {
   const { unread, otherCluster } = result;
   const notRead = unread.map(({ backup, problem }) => words`  ${printable(nameOf(backup))}: ${problem}`);
   const other = otherCluster && nameOf(otherCluster);
@@ -58,7 +58,7 @@ export function describeChanges(result: ShownChanges): Words {
   );
 }
 
-function heading({ path, backups }: Changes): string {
+function heading({ path, backups }: PathChanges): string {
   const [first = '', last = first] = [backups[0]?.time, backups.at(-1)?.time];
   if (backups.length === 1) return `${path} in the backup of ${timeOf(last)}`;
   return `${path} in ${backups.length} backups, from ${timeOf(first)} to ${timeOf(last)}`;
@@ -77,7 +77,7 @@ function describeChange(change: ShownChanges['changes'][number]): Words[] {
 
 const timeOf = (time: string): string => formatTime(new Date(time));
 
-function describeWhen({ time, after, before = '' }: Change): string {
+function describeWhen({ time, after, before = '' }: PathChange): string {
   if (time !== undefined) return timeOf(time);
   return after === undefined ? `before ${timeOf(before)}` : `between ${timeOf(after)} and ${timeOf(before)}`;
 }
@@ -89,14 +89,14 @@ const ENDINGS: Readonly<Record<Ending, string>> = {
   unmounted: 'vanished with its mount or namespace',
 };
 
-function describeWhat({ change, version, lastVersion, fields, restored = '' }: Change): string {
+function describeWhat({ change, version, lastVersion, fields, restored = '' }: PathChange): string {
   if (change === 'restore') return `backup ${printable(nameOf(restored))} was restored`;
   if (change in ENDINGS) return ENDINGS[change as Ending];
   const numbers = lastVersion === undefined ? `version ${version}` : `versions ${version} to ${lastVersion}`;
   return `${change}${version === undefined ? '' : ` (${numbers})`}: ${describeFields(fields)}`;
 }
 
-function describeFields(fields: Change['fields']): string {
+function describeFields(fields: PathChange['fields']): string {
   if (fields === undefined) return 'no backup that was read has the values';
   const signed = (sign: string, names: readonly string[]): string[] =>
     names.map((name) => sign + printableName(name));

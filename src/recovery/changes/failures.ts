@@ -1,5 +1,5 @@
 /** Why `changes` has no result, or an incomplete one. */
-import type { Changes, Followed } from '../../api/changes.ts';
+import type { PathChanges, Followed } from '../../api/changes.ts';
 import type { Miss } from '../../api/recovered.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import { Failure, FAILURES, type FailureCode } from '../../base/failure.ts';
@@ -18,19 +18,19 @@ export function folderRefusal(path: string): Miss['failure'] {
 }
 
 /** Whether any backup that was read has the path. */
-export function isFound({ changes }: Pick<Changes, 'changes'>): boolean {
+export function isFound({ changes }: Pick<PathChanges, 'changes'>): boolean {
   return changes.some(({ change }) => change !== 'restore');
 }
 
 /** Why a path cannot be followed; undefined if it can. A secret may have the name of a folder. */
-export function refusalOf({ result, refusal, isFolder }: Followed): Failure | undefined {
+export function whyUnfollowable({ result, refusal, isFolder }: Followed): Failure | undefined {
   const isOnlyFolder = isFolder && !isFound(result) && result.unread.length === 0;
   const found = refusal ?? (isOnlyFolder ? folderRefusal(result.path) : undefined);
   return found && new Failure('config', found.message, { hint: found.hint });
 }
 
 /** The failure that goes with a result; undefined if it is complete and has the path. */
-export function failureOf(result: Changes): Failure | undefined {
+export function changesFailure(result: PathChanges): Failure | undefined {
   const { path, backups, unread } = result;
   const newest = unread.at(-1);
   if (newest !== undefined) {

@@ -13,7 +13,7 @@ export const PERIOD_HELP = {
 };
 
 /** The times between which changes are wanted. */
-export interface Period {
+export interface TimeRange {
   readonly since: Date | undefined;
   readonly before: Date | undefined;
 }
@@ -33,7 +33,10 @@ export function pathToFollow(namespace: string, given: string): string {
  * Parses `--since` and `--before`.
  * @throws {Failure} `config`, also if they leave no time
  */
-export function periodOf(flags: { readonly since?: unknown; readonly before?: unknown }, now: Date): Period {
+export function periodOf(
+  flags: { readonly since?: unknown; readonly before?: unknown },
+  now: Date,
+): TimeRange {
   const before = typeof flags.before === 'string' ? parseTime(flags.before, '--before') : undefined;
   const since = typeof flags.since === 'string' ? parseSince(flags.since, now) : undefined;
   if (since === undefined || (since <= now && (before === undefined || since < before)))

@@ -1,11 +1,11 @@
 /** The text of a recovery of items. It has no content but the `details` of a comparison. */
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { shellWord } from '../../base/shell.ts';
-import { listNames, type MaySee } from '../describe-folder.ts';
-import type { Kind } from '../kinds/kind.ts';
+import { leadingNames, type MaySee } from '../describe-folder.ts';
+import type { ItemKind } from '../kinds/kind.ts';
 import { describeUnread, printableName, warningsAboutBackup } from '../versions.ts';
-import type { Destination } from './destination.ts';
-import { kindOf } from './kind-of.ts';
+import type { ItemDestination } from './destination.ts';
+import { itemKindOf } from './kind-of.ts';
 import type { KnownItem, PlannedItem } from './plan.ts';
 
 type Named = Pick<KnownItem, 'kind' | 'name'>;
@@ -23,7 +23,7 @@ const STATES: Readonly<Record<PlannedItem['state'], string>> = {
 /** So many items have their details in the plan. */
 const SHOWN_DETAILS = 20;
 
-function count(number: number, [one, many]: Kind['noun']): string {
+function count(number: number, [one, many]: ItemKind['noun']): string {
   return `${number} ${number === 1 ? one : many}`;
 }
 
@@ -44,7 +44,7 @@ export function nameItems(items: readonly Named[], label: string, maySee: MaySee
     Map.groupBy(items, ({ kind }) => kind),
     ([{ noun, folder }, group]) => {
       const names = group.map(({ name }) => name);
-      return `${count(names.length, noun)}${label}${listNames(names, (name) => maySee(folder + name))}`;
+      return `${count(names.length, noun)}${label}${leadingNames(names, (name) => maySee(folder + name))}`;
     },
   );
 }
@@ -58,10 +58,10 @@ export function describeFound(
   const groups = Map.groupBy(unreadable, ({ kind, reason }) => `${kind}\n${reason}`).values();
   const lost = Array.from(groups).flatMap(([first, ...others]) => {
     if (first === undefined) return [];
-    const noun = kindOf(found, first)?.noun ?? [first.kind, first.kind];
+    const noun = itemKindOf(found, first)?.noun ?? [first.kind, first.kind];
     const paths = [first, ...others].map(({ path }) => path);
     const reason = paths.some(maySee) ? ` (${printableName(first.reason)})` : '';
-    return `  ${count(paths.length, noun)} that cannot come back${reason}${listNames(paths, maySee)}`;
+    return `  ${count(paths.length, noun)} that cannot come back${reason}${leadingNames(paths, maySee)}`;
   });
   const has = items.length === 0 ? [] : [`  ${countItems(items)}`];
   return [`${found.path} in ${found.backup}, made ${found.made}`, ...has, ...lost].join('\n');
@@ -70,7 +70,7 @@ export function describeFound(
 /** The lines of a plan: what the live server has, and what would be written. */
 export function describeItemPlan(
   plan: readonly PlannedItem[],
-  destination: Destination,
+  destination: ItemDestination,
   maySee: MaySee,
 ): string[] {
   const { namespace, mount, action, type, to } = destination;
@@ -107,11 +107,11 @@ function describeDetails(plan: readonly PlannedItem[]): string[] {
 export function warningsAboutItems(found: RecoveredItems, maySee: MaySee): string[] {
   const older = found.older.map(({ backup, names, rolledBackTo }) => {
     const which = rolledBackTo === undefined ? 'an older backup' : 'a backup that a restore has discarded';
-    return `${which} has ${names.length} more${listNames(names, maySee)}. To recover from it, use --backup=${shellWord(backup)}`;
+    return `${which} has ${names.length} more${leadingNames(names, maySee)}. To recover from it, use --backup=${shellWord(backup)}`;
   });
   const recreated = found.recreated.map(
     ({ backup, names }) =>
-      `${names.length} made again since an older backup${listNames(names, maySee)}. For what had that name before, use --backup=${shellWord(backup)} and --to`,
+      `${names.length} made again since an older backup${leadingNames(names, maySee)}. For what had that name before, use --backup=${shellWord(backup)} and --to`,
   );
   const unread = found.unread.length === 0 ? [] : [describeUnread(found.unread)];
   return [...warningsAboutBackup(found), ...older, ...recreated, ...unread];

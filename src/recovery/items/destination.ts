@@ -3,17 +3,17 @@ import type { RecoveredItems } from '../../api/recovered-items.ts';
 import type { Values } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
-import type { Kind, Place } from '../kinds/kind.ts';
+import type { ItemKind, Place } from '../kinds/kind.ts';
 import { kindsOf } from '../kinds/kinds.ts';
 import { baoCommand } from '../kv-commands.ts';
 import { secretPath } from '../kv-path.ts';
 import { liveEngines, resolvePath, type LiveEngine } from '../live/mounts.ts';
 import type { LiveSession } from '../live/permissions.ts';
 import type { LiveServer } from '../live/server.ts';
-import { kindOf } from './kind-of.ts';
+import { itemKindOf } from './kind-of.ts';
 
 /** The mount that gets the items. */
-export interface Destination extends Place {
+export interface ItemDestination extends Place {
   readonly type: string;
   /** `enable`: no secrets engine is there, and one is enabled with the settings of the backup. */
   readonly action: 'keep' | 'enable';
@@ -36,7 +36,7 @@ export async function findDestination(
   session: LiveSession,
   found: RecoveredItems,
   typed: string | undefined,
-): Promise<Destination> {
+): Promise<ItemDestination> {
   const { live } = session;
   const { type, enable } = found;
   const { mountPath, to, name } = wantedPlace(found, typed && secretPath(live.namespace, typed));
@@ -76,7 +76,7 @@ function isOfType({ type: live = '' }: LiveEngine, type: string): boolean {
 function splitDestination(found: RecoveredItems, to: string): { mountPath: string; name?: string } {
   const below = found.path.slice((found.namespace + found.mount).length);
   const [item] = [...found.items, ...found.unreadable];
-  const kind = item && kindOf(found, item);
+  const kind = item && itemKindOf(found, item);
   const refuse = (form: string): never => {
     throw new Failure('config', `--to: ${to} is not a path of the same kind as ${found.path}`, {
       hint: `Write it as ${form}, where MOUNT is ${found.mount.slice(0, -1)} or another of the same type.`,
@@ -93,7 +93,7 @@ function splitDestination(found: RecoveredItems, to: string): { mountPath: strin
   return { mountPath: to.slice(0, end), name: kind.isLowerCase === true ? name.toLowerCase() : name };
 }
 
-function formOfPath({ folder, names }: Kind): string {
+function formOfPath({ folder, names }: ItemKind): string {
   return `MOUNT/${folder}NAME${names === undefined ? '' : ` with a NAME that matches ${String(names)}`}`;
 }
 
@@ -145,7 +145,7 @@ function plainType(type: string): string {
 
 async function requireCanEnable(
   { permissions }: LiveSession,
-  { namespace, mount, type, enable }: Destination,
+  { namespace, mount, type, enable }: ItemDestination,
 ): Promise<void> {
   const where = `${namespace}${mount}: does not exist, or your token may not use it`;
   if (enable === undefined || mount.startsWith('auth/')) {
@@ -174,7 +174,7 @@ function enablePath({ namespace, mount }: Place): string {
 /** Enables the secrets engine, if that was planned. OpenBao refuses a path that is in use. */
 export async function enableEngine(
   { node, token, signal }: LiveServer,
-  destination: Destination,
+  destination: ItemDestination,
 ): Promise<void> {
   if (destination.action !== 'enable') return;
   await node.request('POST', enablePath(destination), { token, signal, body: destination.enable });

@@ -3,11 +3,11 @@ import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import { words } from '../../base/words.ts';
-import { listNames, type MaySee } from '../describe-folder.ts';
+import { leadingNames, type MaySee } from '../describe-folder.ts';
 import { pathInMount } from '../kinds/kinds.ts';
 import { printableName } from '../versions.ts';
 import { countItems, nameItems } from './describe.ts';
-import type { Destination } from './destination.ts';
+import type { ItemDestination } from './destination.ts';
 import { pathIn, type PlannedItem } from './plan.ts';
 import type { ItemWrites } from './write.ts';
 
@@ -32,7 +32,7 @@ export interface ItemsReport extends Pick<
   /** With `--to`: the destination, from the root namespace. */
   readonly to?: string;
   /** Absent with `--file`. */
-  readonly engineAction?: Destination['action'];
+  readonly engineAction?: ItemDestination['action'];
   /** Older backups, with the number of further items in each. */
   readonly older: readonly { readonly backup: string; readonly count: number }[];
   /** Older backups, with the number of items in each that have been made again under the same name. */
@@ -51,7 +51,7 @@ export interface ItemsOutcome {
 /** A plan, and what it was made of. */
 export interface Planned {
   readonly found: RecoveredItems;
-  readonly destination: Destination;
+  readonly destination: ItemDestination;
   readonly plan: readonly PlannedItem[];
   readonly maySee: MaySee;
   /** What the paths that the user types are relative to. */
@@ -118,13 +118,13 @@ export function failureAfter(planned: Planned, writes: ItemWrites): Failure | un
   const { found, plan, maySee } = planned;
   return (
     writeFailure(planned, writes) ??
-    forbiddenFailure(
+    forbiddenItemsFailure(
       found,
       plan.filter(({ state }) => state === 'forbidden'),
       maySee,
     ) ??
     takenFailure(planned) ??
-    unreadableFailure(found, maySee) ??
+    unreadableItemsFailure(found, maySee) ??
     (plan.some(({ willWrite }) => willWrite) ? undefined : nothingWritten(planned))
   );
 }
@@ -141,7 +141,7 @@ function writeFailure(
 }
 
 /** Fails if the token may not recover some items. */
-export function forbiddenFailure(
+export function forbiddenItemsFailure(
   { path }: RecoveredItems,
   items: readonly Pick<PlannedItem, 'kind' | 'name' | 'lacks'>[],
   maySee: MaySee,
@@ -175,13 +175,16 @@ function takenFailure({ found, destination, plan, maySee, userNamespace }: Plann
 }
 
 /** Fails if the backup has items that cannot come back. */
-export function unreadableFailure({ path, unreadable }: RecoveredItems, maySee: MaySee): Failure | undefined {
+export function unreadableItemsFailure(
+  { path, unreadable }: RecoveredItems,
+  maySee: MaySee,
+): Failure | undefined {
   if (unreadable.length === 0) return undefined;
   const paths = unreadable.map((item) => item.path);
   const shown = unreadable.find((item) => maySee(item.path));
   return new Failure(
     'server-failed',
-    `${path}: not all is back: ${paths.length} cannot come back${listNames(paths, maySee)}`,
+    `${path}: not all is back: ${paths.length} cannot come back${leadingNames(paths, maySee)}`,
     {
       hint: shown && `${printableName(shown.path)}: ${printableName(shown.reason)}.`,
     },

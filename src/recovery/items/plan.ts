@@ -1,16 +1,16 @@
 /** Holds the items of a backup against the live server and the token's rights. Changes nothing. */
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
-import type { Comparison, Item, Kind, LiveState, Place, Right, Target } from '../kinds/kind.ts';
+import type { ItemComparison, Item, ItemKind, LiveState, Place, Right, ItemTarget } from '../kinds/kind.ts';
 import { kindsOf } from '../kinds/kinds.ts';
 import type { RecoveringUser } from '../live/folder-session.ts';
 import { ignoreForbidden, type Capability, type Permissions } from '../live/permissions.ts';
-import type { Destination } from './destination.ts';
-import { kindOf, pathsToRead } from './kind-of.ts';
+import type { ItemDestination } from './destination.ts';
+import { itemKindOf, pathsToRead } from './kind-of.ts';
 
 /** An item of a backup, whose content its kind has checked. */
 export interface KnownItem extends Item<unknown> {
-  readonly kind: Kind;
+  readonly kind: ItemKind;
 }
 
 /** A capability that a token lacks, with its path from the root namespace. */
@@ -21,7 +21,7 @@ export interface PlannedItem extends KnownItem {
   readonly state: LiveState | 'forbidden';
   readonly willWrite: boolean;
   /** Absent if the token may not read the item. */
-  readonly comparison?: Comparison | undefined;
+  readonly comparison?: ItemComparison | undefined;
   readonly lacks: readonly Lack[];
 }
 
@@ -36,7 +36,7 @@ export function knownItems(found: RecoveredItems): {
   const items: KnownItem[] = [];
   const unreadable = [...found.unreadable];
   for (const { content, ...name } of found.items) {
-    const kind = kindOf(found, name);
+    const kind = itemKindOf(found, name);
     const parsed = kind?.schema.safeParse(content);
     if (kind !== undefined && parsed?.success === true)
       items.push({ kind, name: name.path.slice(kind.folder.length), content: parsed.data });
@@ -58,10 +58,10 @@ export function pathIn(
 export async function planItems(
   { live, permissions, hasKeys = false }: RecoveringUser,
   { source, items }: { readonly source: RecoveredItems; readonly items: readonly KnownItem[] },
-  destination: Destination,
+  destination: ItemDestination,
   overwrite: boolean,
 ): Promise<PlannedItem[]> {
-  const target: Target = { live, namespace: destination.namespace, mount: destination.mount };
+  const target: ItemTarget = { live, namespace: destination.namespace, mount: destination.mount };
   const settings = destination.action === 'enable' ? (source.engineSettings ?? []) : [];
   const pairAs = (original: KnownItem, name = original.name): Record<'original' | 'item', KnownItem> => ({
     original,
@@ -76,7 +76,7 @@ export async function planItems(
       .flatMap((path) => pathsToRead(item.kind, path))
       .map((path) => ['read', path]),
   );
-  const comparisons = new Map<KnownItem, Comparison | undefined>();
+  const comparisons = new Map<KnownItem, ItemComparison | undefined>();
   await forEachConcurrently(
     pairs.filter((pair) => toRead.get(pair)?.length === 0),
     async ({ item }) => {

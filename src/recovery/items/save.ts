@@ -6,8 +6,13 @@ import { doubtAboutItems, type CommandFor } from '../doubts.ts';
 import { pathInMount } from '../kinds/kinds.ts';
 import type { FolderTerminal } from '../recover-folder.ts';
 import { countItems, describeFound, warningsAboutItems } from './describe.ts';
-import { kindOf, pathsToRead } from './kind-of.ts';
-import { forbiddenFailure, reportOfSearch, unreadableFailure, type ItemsOutcome } from './outcome.ts';
+import { itemKindOf, pathsToRead } from './kind-of.ts';
+import {
+  forbiddenItemsFailure,
+  reportOfSearch,
+  unreadableItemsFailure,
+  type ItemsOutcome,
+} from './outcome.ts';
 import { knownItems, type Lack } from './plan.ts';
 import type { ItemAccess } from './visible.ts';
 
@@ -42,14 +47,14 @@ export function saveItems(
   for (const line of warningsAboutItems(found, maySee)) log(warning(line));
   return {
     report: { ...report, written: items.length, left: 0 },
-    failure: forbiddenFailure(found, forbidden, maySee) ?? unreadableFailure(found, maySee),
+    failure: forbiddenItemsFailure(found, forbidden, maySee) ?? unreadableItemsFailure(found, maySee),
   };
 }
 
 /** A kind that this program does not know may have some too. */
 function requireNoPrivateKeys(found: RecoveredItems): void {
   const isHarmless = [...found.items, ...found.unreadable].every((item) => {
-    const kind = kindOf(found, item);
+    const kind = itemKindOf(found, item);
     return kind !== undefined && kind.hasPrivateKeys !== true;
   });
   if (isHarmless) return;

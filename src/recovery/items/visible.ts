@@ -4,7 +4,7 @@ import type { MaySee } from '../describe-folder.ts';
 import { kindsOf } from '../kinds/kinds.ts';
 import type { RecoveringUser } from '../live/folder-session.ts';
 import { addressable } from '../odd-secrets.ts';
-import { kindOf, pathsToRead } from './kind-of.ts';
+import { itemKindOf, pathsToRead } from './kind-of.ts';
 
 /** What a user may get of the items in a backup, by their paths in the mount. */
 export interface ItemAccess {
@@ -30,7 +30,7 @@ export async function readItemAccess(
     await permissions.requireRead(prefix + addressable(paths[0] ?? ''), found.path);
   const folders = kindsOf(found.type).map(({ folder }) => folder);
   const older = found.older.flatMap(({ names }) => names);
-  const parts = found.items.flatMap((item) => pathsToRead(kindOf(found, item), item.path));
+  const parts = found.items.flatMap((item) => pathsToRead(itemKindOf(found, item), item.path));
   const settings = (found.engineSettings ?? []).map(({ path }) => path);
   const may = await permissions.readAll(
     [...folders, ...paths, ...parts, ...older, ...settings].map((path) => prefix + addressable(path)),

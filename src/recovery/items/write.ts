@@ -1,9 +1,9 @@
 import { asFailure, Failure } from '../../base/failure.ts';
-import type { Target } from '../kinds/kind.ts';
+import type { ItemTarget } from '../kinds/kind.ts';
 import { isSameJson } from '../kv-settings.ts';
 import type { LiveServer } from '../live/server.ts';
 import { isOfOneWrite, progressOf } from '../live/writes.ts';
-import { enableEngine, type Destination } from './destination.ts';
+import { enableEngine, type ItemDestination } from './destination.ts';
 import { ABSENT, pathIn, type PlannedItem } from './plan.ts';
 
 /** What became of the writes of a plan. */
@@ -20,11 +20,11 @@ export interface ItemWrites {
 /** Carries out a plan as far as it can, one item after the other: later ones refer to earlier ones. Never rejects. */
 export async function writeItems(
   live: LiveServer,
-  destination: Destination,
+  destination: ItemDestination,
   wanted: readonly PlannedItem[],
   log: (line: string) => void,
 ): Promise<ItemWrites> {
-  const target: Target = { live, namespace: destination.namespace, mount: destination.mount, log };
+  const target: ItemTarget = { live, namespace: destination.namespace, mount: destination.mount, log };
   const writes: ItemWrites = { written: new Set(), kept: new Set(), failed: new Map() };
   const progress = progressOf(wanted.length, log);
   const write = async (item: PlannedItem): Promise<void> => {
@@ -52,7 +52,7 @@ export async function writeItems(
 }
 
 /** Replaces only what the plan has shown. An earlier write of the run may have brought the item, or a part of it. */
-async function writeItem(target: Target, item: PlannedItem): Promise<'written' | 'kept'> {
+async function writeItem(target: ItemTarget, item: PlannedItem): Promise<'written' | 'kept'> {
   const now = await item.kind.compare(target, item);
   if (now.state === 'kept') return 'kept';
   if (now.state === 'same') return 'written';

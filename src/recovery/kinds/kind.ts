@@ -16,13 +16,13 @@ export interface Place {
 }
 
 /** A mount in a backup. */
-export interface Source extends Place {
+export interface ItemSource extends Place {
   readonly backup: OpenedBackup;
   readonly storage: MountStorage;
 }
 
 /** A mount of the live server. */
-export interface Target extends Place {
+export interface ItemTarget extends Place {
   readonly live: LiveServer;
   /** For a write that takes long. */
   readonly log?: (line: string) => void;
@@ -30,7 +30,7 @@ export interface Target extends Place {
 
 /** One item with all that is needed to write it. */
 export interface Item<Content> {
-  /** Relative to the folder of its kind. In a {@link Target}, this is the name that it gets there. */
+  /** Relative to the folder of its kind. In a {@link ItemTarget}, this is the name that it gets there. */
   readonly name: string;
   /** Differs from `name` only with `--to`. */
   readonly nameInBackup?: string;
@@ -49,7 +49,7 @@ export interface Item<Content> {
 export type LiveState = 'missing' | 'incomplete' | 'same' | 'changed' | 'taken' | 'kept';
 
 /** An item, held against the live server. */
-export interface Comparison {
+export interface ItemComparison {
   readonly state: LiveState;
   /** Lines for the plan, such as how a text differs. They have no private key and no secret. */
   readonly details?: readonly string[] | undefined;
@@ -63,7 +63,7 @@ export interface Comparison {
 export type Right = readonly [Capability, string];
 
 /** One kind of item. */
-export interface Kind<Content = unknown> {
+export interface ItemKind<Content = unknown> {
   /** What one and several are called. The singular also names the kind in JSON output, so it never changes. */
   readonly noun: readonly [one: string, many: string];
   /** The types of the mounts that have it. Those of auth methods begin with `auth/`. */
@@ -97,9 +97,9 @@ export interface Kind<Content = unknown> {
    * The items of a mount by their names, each with the fields that show a change. No sandbox is needed. The fields have the names of
    * the API. Their values are compared and never shown, and a recovered item has the same as its original.
    */
-  list(source: Source): Promise<Map<string, Values>>;
+  list(source: ItemSource): Promise<Map<string, Values>>;
   /** @throws {UnreadableEntry} with the reason if this item cannot come back */
-  read(source: Source, name: string): Promise<Content>;
+  read(source: ItemSource, name: string): Promise<Content>;
   /** When an item was created, in milliseconds since 1970, if a new one of the same name would hide it in later backups. */
   createdAt?(content: Content): number | undefined;
   /** As {@link limits}, for what holds only for some items. */
@@ -107,12 +107,12 @@ export interface Kind<Content = unknown> {
   /** What a token needs to compare and write an item, besides `read` on its path. */
   rights(item: Item<Content>, state: LiveState): readonly Right[];
   /** Changes nothing. It is called for the plan, and again right before `write`. */
-  compare(target: Target, item: Item<Content>): Promise<Comparison>;
+  compare(target: ItemTarget, item: Item<Content>): Promise<ItemComparison>;
   /**
    * Prepares the server for many writes of this kind, and cleans up after them.
    * @param writeAll rejects only if the run stops
    */
-  around?(target: Target, count: number, writeAll: () => Promise<void>): Promise<void>;
+  around?(target: ItemTarget, count: number, writeAll: () => Promise<void>): Promise<void>;
   /** Writes an item that is `missing`, `incomplete` or `changed`. A run may be killed between any two requests. */
-  write(target: Target, item: Item<Content>, comparison: Comparison): Promise<void>;
+  write(target: ItemTarget, item: Item<Content>, comparison: ItemComparison): Promise<void>;
 }

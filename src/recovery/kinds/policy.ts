@@ -2,7 +2,7 @@ import { structuredPatch } from 'diff';
 import * as z from 'zod';
 import { policySettingsIn, policySettingsSchema } from '../../api/policy-settings.ts';
 import { UnreadableEntry } from '../../archive/opened-backup.ts';
-import type { Comparison, Kind, Source } from './kind.ts';
+import type { ItemComparison, ItemKind, ItemSource } from './kind.ts';
 import { oncePer } from './once-per.ts';
 import { ifMissing, requestLive } from './requests.ts';
 
@@ -12,9 +12,9 @@ const liveSchema = policySchema.extend({ version: z.int().optional() }).optional
 
 type Policy = z.output<typeof policySchema>;
 
-function policyKind(type: 'acl' | 'password', noun: Kind['noun']): Kind<Policy> {
+function policyKind(type: 'acl' | 'password', noun: ItemKind['noun']): ItemKind<Policy> {
   const folder = `policies/${type}/`;
-  const policiesIn = oncePer((source: Source) => readPolicies(source, type));
+  const policiesIn = oncePer((source: ItemSource) => readPolicies(source, type));
   return {
     noun,
     types: ['system'],
@@ -46,7 +46,7 @@ function policyKind(type: 'acl' | 'password', noun: Kind['noun']): Kind<Policy> 
 }
 
 async function readPolicies(
-  { backup, namespace }: Source,
+  { backup, namespace }: ItemSource,
   type: 'acl' | 'password',
 ): Promise<Map<string, Policy>> {
   const policies = new Map<string, Policy>();
@@ -62,7 +62,7 @@ const GRANTING = [
   'allow_slashes_in_identity_templates',
 ] as const;
 
-function comparePolicy(found: Policy | undefined, backup: Policy): Comparison {
+function comparePolicy(found: Policy | undefined, backup: Policy): ItemComparison {
   // The server would refuse it too.
   if (Date.parse(backup.expiration ?? '') <= Date.now())
     return { state: 'kept', details: [`the policy of the backup has expired at ${backup.expiration}`] };

@@ -3,7 +3,7 @@ import { valuesSchema } from '../../api/recovered.ts';
 import type { Values } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { Refused, ServerFailure } from '../../openbao/refusal.ts';
-import type { Target } from './kind.ts';
+import type { ItemTarget } from './kind.ts';
 
 /** The names that a server accepts for a key or a role. Below one are other endpoints, which a name with a slash would reach. */
 export const PLAIN_NAME = /^\w([\w.-]*\w)?$/;
@@ -18,7 +18,7 @@ const MAX_BYTES = 64 * 2 ** 20;
  * @returns the `data` of the response; undefined without any, as for a path that does not exist
  */
 export async function requestLive(
-  { live: { node, token, signal }, namespace, mount }: Target,
+  { live: { node, token, signal }, namespace, mount }: ItemTarget,
   method: 'GET' | 'LIST' | 'POST',
   path: string,
   body?: object,

@@ -4,7 +4,7 @@ import { ROLES } from '../../archive/lasting-entries.ts';
 import { UnreadableEntry, type Values } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { isRecord, parseExactJson } from '../../base/json.ts';
-import type { Comparison, Source } from './kind.ts';
+import type { ItemComparison, ItemSource } from './kind.ts';
 import { textOf } from './stored-text.ts';
 
 /** Whether a value is null or the zero of its type. Servers return null or an empty list for the same setting. */
@@ -22,7 +22,7 @@ export function withoutEmpty(fields: Values): Values {
  * @param fieldsOf gives a stored role the names of the API, and leaves out what differs in a recovered role
  */
 export async function listRoles(
-  { storage }: Source,
+  { storage }: ItemSource,
   fieldsOf: (stored: Values) => Values,
   folder = ROLES,
 ): Promise<Map<string, Values>> {
@@ -42,7 +42,7 @@ export async function listRoles(
  * @param path relative to the mount
  * @throws {UnreadableEntry} if the sandbox does not return it
  */
-export async function readRole({ backup, namespace, mount }: Source, path: string): Promise<Values> {
+export async function readRole({ backup, namespace, mount }: ItemSource, path: string): Promise<Values> {
   if (backup.readApi === undefined) throw new Failure('internal', 'a role was read without a sandbox');
   const body = await backup.readApi(namespace + mount + path).catch((error: unknown) => {
     if (error instanceof Failure && ['server-failed', 'config'].includes(error.code)) return undefined;
@@ -66,11 +66,11 @@ export function differingFields(one: Values, other: Values): string[] {
  * @param live undefined if it has no such role
  * @param secret the fields whose values are not shown
  */
-export function compareRole(
+export function compareFields(
   live: Values | undefined,
   backup: Values,
   secret: readonly string[] = [],
-): Comparison {
+): ItemComparison {
   if (live === undefined) return { state: 'missing' };
   const show = (value: unknown): string =>
     value === undefined || value === null ? 'not set' : JSON.stringify(value);

@@ -56,7 +56,7 @@ export async function readFolderAccess(
 
 /**
  * {@link readFolderAccess} for the original of a folder.
- * @throws {Failure} {@link hiddenFolder} if the token may neither list the folder nor read any of its secrets
+ * @throws {Failure} {@link hiddenFolderFailure} if the token may neither list the folder nor read any of its secrets
  */
 export async function requireFolderAccess(
   permissions: Permissions,
@@ -65,7 +65,7 @@ export async function requireFolderAccess(
 ): Promise<FolderAccess> {
   const access = await readFolderAccess(permissions, folder, original);
   if (access.maySee('') || namesIn(folder).some((name) => access.may('read', name))) return access;
-  throw hiddenFolder(folder.path);
+  throw hiddenFolderFailure(folder.path);
 }
 
 /** What a token may do at a destination with the secrets of an original. A copy gives it no value that it may not read there. */
@@ -77,8 +77,8 @@ export function copyAccess(original: FolderAccess, destination: FolderAccess): F
   };
 }
 
-/** The same whether or not a backup has the folder. */
-export function hiddenFolder(path: string): Failure {
+/** The access error for a folder that the token may not list. It does not reveal whether a backup has the folder. */
+export function hiddenFolderFailure(path: string): Failure {
   return new Failure(
     'server-forbidden',
     `${path}: your token may not list it, and the backups have no secret there that it may read`,

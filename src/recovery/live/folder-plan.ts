@@ -61,7 +61,7 @@ export interface PlannedSecret {
 }
 
 /** The missing secrets that the chosen backup cannot bring back. */
-export interface Gaps {
+export interface UnrecoverableSecrets {
   /** Older backups, each with the secrets that only it can bring back. */
   readonly older: readonly OlderBackup[];
   /** The chosen backup or a newer one has their latest values, but only as deleted. */
@@ -73,7 +73,7 @@ export interface Gaps {
 }
 
 /** What a recovery of a folder would do. */
-export interface FolderPlan extends Gaps {
+export interface FolderPlan extends UnrecoverableSecrets {
   readonly engine: EngineAction;
   readonly secrets: readonly PlannedSecret[];
 }
@@ -158,19 +158,22 @@ export function leftAs({ secrets }: Pick<FolderPlan, 'secrets'>, wanted: SecretS
 }
 
 /** The names of some secrets of a plan. */
-export function namesOf(secrets: readonly PlannedSecret[]): string[] {
+export function secretNames(secrets: readonly PlannedSecret[]): string[] {
   return secrets.map(({ secret }) => secret.name);
 }
 
 /** The secrets that have the values of the backup once a plan is carried out. */
 export function namesFromBackup({ secrets }: Pick<FolderPlan, 'secrets'>): string[] {
-  return namesOf(
+  return secretNames(
     secrets.filter(({ state, gap, willWrite }) => willWrite || state === 'same' || gap !== undefined),
   );
 }
 
 /** Where a secret of a folder goes, with what the backup has of it. */
-export function targetOf(folder: Destination, { name, created, metadata }: FolderSecret): MetadataTarget {
+export function secretDestination(
+  folder: Destination,
+  { name, created, metadata }: FolderSecret,
+): MetadataTarget {
   return { ...folder, ...inFolder(folder, name), path: folder.path + name, created, metadata };
 }
 
@@ -184,9 +187,11 @@ async function readMetadataGaps(
   );
   const gaps = new Map<string, MetadataGap | undefined>();
   const read = async (secret: FolderSecret): Promise<void> => {
-    const gap = await readMetadataGap(live, targetOf(destination, secret)).catch((error: unknown) => {
-      throw withoutHiddenName(access, secret.name, error);
-    });
+    const gap = await readMetadataGap(live, secretDestination(destination, secret)).catch(
+      (error: unknown) => {
+        throw withoutHiddenName(access, secret.name, error);
+      },
+    );
     gaps.set(secret.name, gap);
   };
   await forEachConcurrently(same, read, LIVE_CONCURRENCY);
@@ -210,7 +215,7 @@ export function gapsOf(
   folder: RecoveredFolder,
   isLost: (name: string) => boolean,
   isFromBackup = isLost,
-): Gaps {
+): UnrecoverableSecrets {
   const { deleted, deletedLater = [], shortLived = [] } = folder;
   const listed = new Set([...deleted, ...deletedLater]);
   const lost = [...new Set([...deletedLater, ...shortLived])].filter(isLost);

@@ -1,6 +1,6 @@
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import { Failure } from '../../base/failure.ts';
-import { countOf, listNames } from '../describe-folder.ts';
+import { countOf, leadingNames } from '../describe-folder.ts';
 import { destinationAt, findCollisions, fitTo, inPlace } from '../destination.ts';
 import { secretPath } from '../kv-path.ts';
 import { copyAccess, FULL_ACCESS, readFolderAccess, requireFolderAccess } from './folder-access.ts';
@@ -38,7 +38,7 @@ export async function openFolderSession(
     const which = `${countOf(collisions.length)} would take the path of another secret of that folder`;
     throw new Failure(
       'config',
-      `--to: ${destination.path} overlaps ${folder.path}, and ${which}${listNames(collisions, ofOriginal.maySee)}`,
+      `--to: ${destination.path} overlaps ${folder.path}, and ${which}${leadingNames(collisions, ofOriginal.maySee)}`,
       { hint: 'Choose a folder beside it, or one that the backup does not have.' },
     );
   }

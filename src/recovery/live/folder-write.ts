@@ -4,7 +4,7 @@ import { applyEngine } from './engine.ts';
 import {
   LIVE_CONCURRENCY,
   needsMetadata,
-  targetOf,
+  secretDestination,
   withoutHiddenName,
   type FolderPlan,
   type FolderSession,
@@ -59,7 +59,7 @@ async function writeSecret(
   { live, destination }: FolderSession,
   { secret, current, gap }: PlannedSecret,
 ): Promise<boolean> {
-  const target = targetOf(destination, secret);
+  const target = secretDestination(destination, secret);
   // Check-and-set misses an undelete, and a secret that was removed and has reached the same version again.
   if (current.version !== 0) await requireUnchanged(live, target, current);
   if (gap !== undefined) {

@@ -7,7 +7,7 @@ import { MINUTE } from '../world/world.ts';
 import type { Checker } from './checker.ts';
 
 /** Milliseconds within which the manual promises that `Ready` and `status` follow the leader. */
-const DELAY = 2 * MINUTE;
+const DELAY_MS = 2 * MINUTE;
 
 const SAYS = {
   'not-serving': 'Ready is True, but no leader has served for two minutes',
@@ -33,7 +33,7 @@ export const ready: Checker = {
         const untruth = await untruthIn({ ...scene, site });
         if (untruth === undefined) return;
         const served = site.serves;
-        const hasChanged = await world.clock.run(DELAY, () => site.serves !== served);
+        const hasChanged = await world.clock.run(DELAY_MS, () => site.serves !== served);
         ask.forget();
         const left = hasChanged ? undefined : await untruthIn({ ...scene, site });
         if (left !== undefined) violated(left, SAYS[left]);

@@ -9,7 +9,7 @@ import { DAY } from '../world/world.ts';
 import type { Checker, Violated } from './checker.ts';
 
 /** Milliseconds. A backup's date is the start of its run, a little before its snapshot. */
-const SAME_MOMENT = 5_000;
+const SAME_MOMENT_MS = 5_000;
 
 /** A backup that production's limits name is never deleted. The rules are read leniently: keeping more is always right. */
 export const retention: Checker = {
@@ -81,7 +81,7 @@ function brokenAge(
   { maxAgeDays = 0, minAgeDays = 0 }: Retention,
   deleted: Backup,
 ): string | undefined {
-  const age = world.clock.now() - deleted.snapshot.taken + SAME_MOMENT;
+  const age = world.clock.now() - deleted.snapshot.taken + SAME_MOMENT_MS;
   if (age < maxAgeDays * DAY) return 'age';
   return age < minAgeDays * DAY ? 'min-age' : undefined;
 }
@@ -112,7 +112,7 @@ function isFirstOfMonth(deleted: Backup, left: readonly Backup[], months: number
   const hasEarlier = left.some(
     (other) =>
       monthOf(other) === month &&
-      other.snapshot.taken < deleted.snapshot.taken + SAME_MOMENT &&
+      other.snapshot.taken < deleted.snapshot.taken + SAME_MOMENT_MS &&
       isRegular(other),
   );
   return isRegular(deleted) && !hasEarlier && later.size < months;

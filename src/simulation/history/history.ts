@@ -3,7 +3,7 @@ import { Random } from '../../base/testing/oracle.ts';
 import type { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { ServerSite } from '../world/server-site.ts';
 import type { Retention } from '../world/site.ts';
-import { oneOf, type Step, type StepKind } from './step.ts';
+import { oneOf, type HistoryStep, type StepKind } from './step.ts';
 import { AUDIT_STEPS } from './steps/audit.ts';
 import { BACKUP_STEPS, retention } from './steps/backups.ts';
 import { CLONE_STEPS } from './steps/clones.ts';
@@ -28,12 +28,12 @@ export interface Setup {
 }
 
 /** All that decides a run. It is plain data, so it can be shrunk, saved and replayed. */
-export interface History {
+export interface SimulatedHistory {
   readonly site: 'servers' | 'kubernetes';
   /** Of the world's randomness: IDs, keys and jitter. */
   readonly seed: number;
   readonly setup: Setup;
-  readonly steps: readonly Step[];
+  readonly steps: readonly HistoryStep[];
 }
 
 const COMMON = [...DATA_STEPS, ...BACKUP_STEPS, ...STORE_STEPS, ...HOUSEKEEPING_STEPS];
@@ -67,12 +67,16 @@ const setup: fc.Arbitrary<Setup> = fc.record(
 
 type AnyKind = Omit<StepKind, 'run'>;
 
-function stepsOf(kinds: readonly AnyKind[], minLength: number, maxLength: number): fc.Arbitrary<Step[]> {
+function stepsOf(
+  kinds: readonly AnyKind[],
+  minLength: number,
+  maxLength: number,
+): fc.Arbitrary<HistoryStep[]> {
   return fc.array(fc.oneof(...kinds), { minLength, maxLength, size: 'max' });
 }
 
 /** Every history of a site, for shrinking. */
-export function anyHistory({ site, seed, steps }: History): fc.Arbitrary<History> {
+export function anyHistory({ site, seed, steps }: SimulatedHistory): fc.Arbitrary<SimulatedHistory> {
   const parts = {
     site: fc.constant(site),
     seed: fc.constant(seed),
@@ -93,7 +97,7 @@ const ALWAYS = new Set(['write', 'backUp']);
  * The history of a seed. Each uses only some kinds of steps ("swarm testing"): three rare events then meet far more often than if
  * all kinds were mixed. One in ten is ordinary life.
  */
-export async function historyOf(seed: number, only?: History['site']): Promise<History> {
+export async function historyOf(seed: number, only?: SimulatedHistory['site']): Promise<SimulatedHistory> {
   const random = new Random(seed);
   const [drawn, isOrdinary, share] = [
     random.chance(KUBERNETES_SHARE),

@@ -3,7 +3,7 @@ import type { Scene } from '../model/scene.ts';
 import type { Site } from '../world/site.ts';
 
 /** One event of a history, as plain data: its kind, and its parameters. */
-export interface Step {
+export interface HistoryStep {
   readonly do: string;
   readonly [parameter: string]: unknown;
 }
@@ -20,8 +20,8 @@ export interface StepKind<S extends Site = Site> {
   readonly isReaction: boolean;
   /** How often it comes, relative to others. */
   readonly weight: number;
-  readonly arbitrary: fc.Arbitrary<Step>;
-  readonly run: (scene: Scene<S>, step: Step) => Promise<Told> | Told;
+  readonly arbitrary: fc.Arbitrary<HistoryStep>;
+  readonly run: (scene: Scene<S>, step: HistoryStep) => Promise<Told> | Told;
 }
 
 interface Definition<S extends Site, P> {

@@ -1,5 +1,5 @@
 import type { Random } from '../../base/testing/oracle.ts';
-import type { DeleteOptions, Selection } from '../../kube/client.ts';
+import type { DeleteOptions, ObjectSelection } from '../../kube/client.ts';
 import type { Clock } from '../../kube/clock.ts';
 import { Namespace, Pod, ServiceAccount } from '../../kube/kinds.ts';
 import { keyOf, type Kind, type KubeObject, type Ref, type Stored } from '../../kube/object.ts';
@@ -66,7 +66,7 @@ export class ApiServer {
   }
 
   /** The objects of a selection, in order of their names. */
-  list<T extends KubeObject>(kind: Kind<T>, selection: Selection = {}): Stored<T>[] {
+  list<T extends KubeObject>(kind: Kind<T>, selection: ObjectSelection = {}): Stored<T>[] {
     const found = [...this.#ofKind(kind.kind)].filter(([, object]) => isSelected(object, selection));
     return found.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, object]) => object as Stored<T>);
   }

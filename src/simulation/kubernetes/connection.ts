@@ -1,8 +1,8 @@
-import type { Connection } from '../../kube/connection.ts';
+import type { KubeConnection } from '../../kube/connection.ts';
 import type { HttpRequest, HttpResponse } from '../../kube/http.ts';
 
 /** A connection for the real client, whose requests go to a function instead of the network. */
-export function connectionTo(server: (request: HttpRequest) => HttpResponse): Connection {
+export function connectionTo(server: (request: HttpRequest) => HttpResponse): KubeConnection {
   return {
     server: new URL('https://kubernetes.invalid'),
     credentials: () => Promise.resolve({}),

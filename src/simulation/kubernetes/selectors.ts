@@ -1,4 +1,4 @@
-import type { Selection } from '../../kube/client.ts';
+import type { ObjectSelection } from '../../kube/client.ts';
 import type { KubeObject, Stored } from '../../kube/object.ts';
 import { valueAt } from './json.ts';
 import { Refusal } from './objects.ts';
@@ -21,7 +21,10 @@ const SELECTABLE: Readonly<Record<string, RegExp>> = {
 };
 
 /** Whether an object has the namespace, labels and fields of a selection. */
-export function isSelected(object: Stored<KubeObject>, { namespace, labels, fields }: Selection): boolean {
+export function isSelected(
+  object: Stored<KubeObject>,
+  { namespace, labels, fields }: ObjectSelection,
+): boolean {
   return (
     (namespace === undefined || object.metadata.namespace === namespace) &&
     meets(labels, (name) => object.metadata.labels?.[name]) &&

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import type { Selection } from '../../kube/client.ts';
+import type { ObjectSelection } from '../../kube/client.ts';
 import type { Clock } from '../../kube/clock.ts';
 import type { ApiServer, Change } from './api-server.ts';
 import { isSelected } from './selectors.ts';
@@ -37,7 +37,7 @@ export class Watches {
   }
 
   /** The events after a version, one to a line, until the stream is destroyed. If the version is too old, there is only an error. */
-  open(kind: string, selection: Selection, since: number, client: Client): Readable {
+  open(kind: string, selection: ObjectSelection, since: number, client: Client): Readable {
     if (since < this.#oldest) return Readable.from([`${JSON.stringify(EXPIRED)}\n`]);
     const stream = new Readable({ encoding: 'utf8', read: () => undefined });
     let lastDue = 0;
@@ -56,7 +56,7 @@ export class Watches {
 }
 
 /** An object that leaves the selection is reported as deleted. */
-function eventOf({ before, now, version }: Change, selection: Selection): object | undefined {
+function eventOf({ before, now, version }: Change, selection: ObjectSelection): object | undefined {
   const wasSelected = before !== undefined && isSelected(before, selection);
   if (now !== undefined && isSelected(now, selection))
     return { type: wasSelected ? 'MODIFIED' : 'ADDED', object: now };

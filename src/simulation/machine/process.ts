@@ -27,7 +27,7 @@ export const KILLED = 137;
 
 const DEFAULT_LATENCY = 4;
 /** Milliseconds. A daemon that waits no longer is at work: a jump of the clock would end that work at its deadline. */
-const SHORT_PAUSE = 1_000;
+const SHORT_PAUSE_MS = 1_000;
 
 /** One process: its timers, requests and output. Once it has ended, nothing that it began continues. */
 export class SimulatedProcess {
@@ -65,7 +65,7 @@ export class SimulatedProcess {
   after(
     milliseconds: number,
     run: () => void,
-    mayBeLate = this.launch.isDaemon && milliseconds > SHORT_PAUSE,
+    mayBeLate = this.launch.isDaemon && milliseconds > SHORT_PAUSE_MS,
   ): () => void {
     if (this.hasEnded) return () => undefined;
     const fire = (): void => {

@@ -2,7 +2,7 @@ import { DAY, HOUR } from '../world/world.ts';
 import type { Snapshot } from './backups.ts';
 
 /** Milliseconds by which a program's deadline may be earlier than the model's: a backup is dated before its snapshot, or by a clock that is behind. */
-const SLACK = 4 * HOUR;
+const SLACK_MS = 4 * HOUR;
 /** A snapshot with less than this share of the entries before it has lost more than half, however they are counted. */
 const WHOLE_CLUSTER = 0.4;
 /** A secret has its metadata, and one version. */
@@ -45,6 +45,6 @@ export class KeptLosses {
   /** Whether retention may delete the last copy of a lost secret by now. */
   hasExpired(secret: string, now: number): boolean {
     const { time = Infinity } = this.#missed.get(secret) ?? {};
-    return this.covers(secret) && now + SLACK >= time + (this.#days ?? Infinity) * DAY;
+    return this.covers(secret) && now + SLACK_MS >= time + (this.#days ?? Infinity) * DAY;
   }
 }

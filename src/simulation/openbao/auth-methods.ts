@@ -13,7 +13,7 @@ import {
 } from './messages.ts';
 import { folderOf, type Mount, mountsIn } from './mounts.ts';
 import { namesBelow } from './storage.ts';
-import { DEFAULT_TTL, loggedIn, millisecondsOf } from './tokens.ts';
+import { DEFAULT_TTL_MS, loggedIn, millisecondsOf } from './tokens.ts';
 
 /** The fields of roles and users that a login depends on. */
 interface Role {
@@ -113,7 +113,7 @@ function issue(login: Login, role: Role, name: unknown): Response {
   const { key, alias, bucket } = bucketOf(login, login.mount.accessor, name);
   if (bucket[alias] === undefined) login.storage.put(key, { ...bucket, [alias]: { name } });
   const policies = [role.token_policies ?? [], role.token_no_default_policy === true ? [] : 'default'].flat();
-  const expires = login.now + (millisecondsOf(role.token_ttl) ?? DEFAULT_TTL);
+  const expires = login.now + (millisecondsOf(role.token_ttl) ?? DEFAULT_TTL_MS);
   return loggedIn(login, { path: `auth/${login.mount.path}login`, policies, expires, period: 0 });
 }
 

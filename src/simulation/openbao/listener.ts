@@ -4,7 +4,7 @@ import type { OpenBao } from './openbao.ts';
 import type { Server } from './server.ts';
 
 /** Milliseconds after which a server that applies a snapshot looks at a waiting request again. */
-const BUSY_PAUSE = 500;
+const BUSY_PAUSE_MS = 500;
 
 /**
  * Serves HTTP/1.1 on a connection in memory, so that the programs use their real clients. Node's server would refuse the
@@ -18,7 +18,7 @@ export function serve(
 ): void {
   const handle = (request: Request): void => {
     if (server.isStopped) return void socket.destroy();
-    if (server.isRestoring) return void socket.client.after(BUSY_PAUSE, () => handle(request), false);
+    if (server.isRestoring) return void socket.client.after(BUSY_PAUSE_MS, () => handle(request), false);
     const response = openbao.respond(server, request);
     onResponse(request, response);
     if (socket.writable) socket.write(encode(response));

@@ -24,7 +24,7 @@ export interface AppliedRestore {
 }
 
 /** Milliseconds for which a server is silent while it applies a snapshot. */
-const RESTORE_TIME = 6_000;
+const RESTORE_TIME_MS = 6_000;
 /** The Raft index of a cluster that has just been initialized. */
 const FIRST_INDEX = 30;
 const NO_LEADER = refusal(500, 'local node not active but active cluster node not found');
@@ -178,7 +178,7 @@ export class OpenBao {
       return DONE;
     }
     server.isRestoring = true;
-    this.#clock.after(RESTORE_TIME, () => {
+    this.#clock.after(RESTORE_TIME_MS, () => {
       server.isRestoring = false;
       this.#apply(server, snapshot);
       server.onChange();

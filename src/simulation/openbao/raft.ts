@@ -8,13 +8,13 @@ import type { Server } from './server.ts';
 import { Transaction } from './storage.ts';
 
 /** Milliseconds from a change until an election or a join. */
-const ELECTION = 2_000;
+const ELECTION_MS = 2_000;
 /** Milliseconds until autopilot gives a new member its vote. */
-const STABILIZATION = 10_000;
+const STABILIZATION_MS = 10_000;
 /** Milliseconds until a server that was asked to step down becomes active again. */
-const REST = 10_000;
+const REST_MS = 10_000;
 /** Milliseconds for which a leader keeps the link from an old encryption key to the new one. */
-const KEY_UPGRADE_PERIOD = 120_000;
+const KEY_UPGRADE_PERIOD_MS = 120_000;
 
 /**
  * Raft among all running servers: who leads, who follows, and who may join. A write reaches every follower at once, so there is
@@ -95,10 +95,10 @@ export class Raft {
     this.commit(leader, { advertised: undefined });
     for (const server of this.#reachableFrom(leader)) {
       server.leader = undefined;
-      server.restsUntil = this.#clock.now() + REST;
+      server.restsUntil = this.#clock.now() + REST_MS;
     }
     this.#depose();
-    this.#clock.after(REST, () => this.settle());
+    this.#clock.after(REST_MS, () => this.settle());
   }
 
   /** Makes a server the leader of a new term. */
@@ -133,7 +133,7 @@ export class Raft {
     const { elected, replica } = leader;
     const keys = [...(replica?.entries.keys() ?? [])].filter((key) => key.startsWith(KEY_UPGRADES));
     if (keys.length === 0) return;
-    this.#clock.after(KEY_UPGRADE_PERIOD, () => {
+    this.#clock.after(KEY_UPGRADE_PERIOD_MS, () => {
       if (!leader.isLeader || leader.elected !== elected || leader.replica === undefined) return;
       const storage = new Transaction(leader.replica.entries);
       for (const key of keys) storage.delete(key);
@@ -146,7 +146,7 @@ export class Raft {
     this.#depose();
     if (this.#isElectionDue) return;
     this.#isElectionDue = true;
-    this.#clock.after(ELECTION, () => {
+    this.#clock.after(ELECTION_MS, () => {
       this.#isElectionDue = false;
       this.settle();
     });
@@ -205,7 +205,7 @@ export class Raft {
     for (const server of this.#reachableFrom(leader)) {
       server.leader = leader;
       server.catchUp(replica);
-      if (awaitsVote(server)) this.#clock.after(STABILIZATION, () => this.#promote(server));
+      if (awaitsVote(server)) this.#clock.after(STABILIZATION_MS, () => this.#promote(server));
     }
   }
 

@@ -22,7 +22,7 @@ type Context = Pick<Call, 'storage' | 'now' | 'random'>;
 /** The prefix of the keys of tokens. */
 export const TOKENS = 'sys/token/id/';
 /** Milliseconds that a token lives by default. */
-export const DEFAULT_TTL = 768 * 3_600_000;
+export const DEFAULT_TTL_MS = 768 * 3_600_000;
 
 /** A token with all rights that never expires. */
 export const ROOT_TOKEN: Token = { path: 'auth/token/root', policies: ['root'], expires: null, period: 0 };
@@ -98,7 +98,7 @@ function requestedToken({ path, body, now }: Call): Token {
     policies,
     period,
     body,
-    expires: now + (period || (millisecondsOf(body.ttl) ?? DEFAULT_TTL)),
+    expires: now + (period || (millisecondsOf(body.ttl) ?? DEFAULT_TTL_MS)),
   };
 }
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Document, isMap, parse, visit } from 'yaml';
 import * as z from 'zod';
-import type { History } from '../history/history.ts';
+import type { SimulatedHistory } from '../history/history.ts';
 import type { Plant } from '../programs/bundle.ts';
 import type { Violation } from './play.ts';
 
@@ -15,7 +15,7 @@ export interface Case {
   readonly needs?: readonly (string | readonly string[])[];
   /** Of a planted fault: the change of the product's source. */
   readonly plant?: Plant;
-  readonly history: History;
+  readonly history: SimulatedHistory;
 }
 
 /** The faults that the product still has, those that it once had, and those that show what the checkers catch. */

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { CHECKERS } from '../checkers/all.ts';
 import type { Checks } from '../checkers/checker.ts';
-import { type History, STEP_KINDS } from '../history/history.ts';
-import type { Step, StepKind } from '../history/step.ts';
+import { type SimulatedHistory, STEP_KINDS } from '../history/history.ts';
+import type { HistoryStep, StepKind } from '../history/step.ts';
 import { KILLED } from '../machine/process.ts';
 import { Model } from '../model/model.ts';
 import { Probes } from '../model/probes.ts';
@@ -66,7 +66,7 @@ class Endless extends Error {}
  */
 export async function play(
   programs: Programs,
-  history: History,
+  history: SimulatedHistory,
   options: PlayOptions,
   onTimer: () => void,
 ): Promise<Outcome> {
@@ -79,7 +79,7 @@ export async function play(
 }
 
 class Play {
-  readonly #history: History;
+  readonly #history: SimulatedHistory;
   readonly #scene: Scene<ServerSite | KubernetesSite>;
   readonly #checks: readonly Checks[];
   readonly #story: Story;
@@ -94,7 +94,7 @@ class Play {
   #isOver = false;
   #lastBackupEnd = 0;
 
-  constructor(world: World, history: History, { until, isVerbose = false }: PlayOptions) {
+  constructor(world: World, history: SimulatedHistory, { until, isVerbose = false }: PlayOptions) {
     this.#history = history;
     this.#until = until;
     this.#story = new Story(isVerbose);
@@ -151,7 +151,7 @@ class Play {
     this.#story.tell(world.clock.now(), 'The next step, or the calm phase, does not end.');
   }
 
-  async #take(step: Step): Promise<void> {
+  async #take(step: HistoryStep): Promise<void> {
     const { world, model } = this.#scene;
     const kind = STEP_KINDS[this.#history.site].find(({ name }) => name === step.do) as StepKind | undefined;
     if (kind === undefined) throw new Error(`${this.#history.site} have no step ${step.do}`);

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { type History, historyOf } from '../history/history.ts';
+import { type SimulatedHistory, historyOf } from '../history/history.ts';
 import { search } from './search.ts';
 import { shrink } from './shrink.ts';
 import type { Player } from './threads.ts';
@@ -8,7 +8,7 @@ import type { Player } from './threads.ts';
 const ID = 'latest/older-data';
 
 /** Each seed from 2 on has the violation, and takes less time than the one before. */
-function playerOf(size: number, onPlay: (history: History) => void = () => undefined) {
+function playerOf(size: number, onPlay: (history: SimulatedHistory) => void = () => undefined) {
   let playing = 0;
   const player = {
     size,
@@ -66,7 +66,7 @@ test('a search ends after its time, and counts each history that it has started'
 
 test('shrinking starts no try after its time, and keeps what it has gained', async () => {
   const history = await historyOf(2);
-  const tries: History[] = [];
+  const tries: SimulatedHistory[] = [];
   const player = playerOf(1, (tried) => tries.push(tried));
   const shrunk = await shrink(player, history, { id: ID, known: [] }, () => tries.length > 0);
   expect(tries).toEqual([shrunk]);

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type History, historyOf } from '../history/history.ts';
+import { type SimulatedHistory, historyOf } from '../history/history.ts';
 import { type Case, isKnown } from './cases.ts';
 import type { Outcome, Violation } from './play.ts';
 import type { Player } from './threads.ts';
@@ -10,7 +10,7 @@ export interface SearchOptions {
   readonly histories: number;
   readonly milliseconds: number;
   /** The default is both. */
-  readonly site?: History['site'] | undefined;
+  readonly site?: SimulatedHistory['site'] | undefined;
   readonly known: readonly Case[];
 }
 
@@ -18,7 +18,7 @@ export interface SearchOptions {
 export interface Finding {
   /** Its first occurrence, and the history up to there. */
   readonly violation: Violation;
-  readonly history: History;
+  readonly history: SimulatedHistory;
   readonly isKnown: boolean;
   /** Events of the search until then. */
   readonly events: number;
@@ -49,7 +49,7 @@ export async function search(player: Player, options: SearchOptions): Promise<Se
   };
   const hash = createHash('sha256');
   const end = performance.now() + options.milliseconds;
-  const uncounted = new Map<number, readonly [History, Outcome]>();
+  const uncounted = new Map<number, readonly [SimulatedHistory, Outcome]>();
   let started = 0;
   const playOneAfterAnother = async (): Promise<void> => {
     while (started < options.histories && performance.now() < end) {
@@ -74,7 +74,12 @@ function count(result: SearchResult, { events, counts }: Outcome): void {
   result.events += events;
 }
 
-function note(result: SearchResult, violation: Violation, whole: History, known: readonly Case[]): void {
+function note(
+  result: SearchResult,
+  violation: Violation,
+  whole: SimulatedHistory,
+  known: readonly Case[],
+): void {
   const history = { ...whole, steps: whole.steps.slice(0, violation.steps) };
   const first = {
     violation,

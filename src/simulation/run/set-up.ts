@@ -1,4 +1,4 @@
-import type { History, Setup } from '../history/history.ts';
+import type { SimulatedHistory, Setup } from '../history/history.ts';
 import { counted } from '../history/step.ts';
 import type { Scene } from '../model/scene.ts';
 import { VERSION } from '../openbao/server.ts';
@@ -9,7 +9,7 @@ import { type BackupSettings, COPY_BUCKET } from '../world/site.ts';
 import type { World } from '../world/world.ts';
 
 /** Creates the buckets and the site of a history. Nothing has run yet. */
-export function createSite(world: World, { site, setup }: History): ServerSite | KubernetesSite {
+export function createSite(world: World, { site, setup }: SimulatedHistory): ServerSite | KubernetesSite {
   const { members, retention, hasCopy, isVersioned, isPrepared } = setup;
   const settings: BackupSettings = { bucket: 'backups-1', prefix: 'prefix-1', retention, hasCopy };
   world.addBucket(settings.bucket, { isVersioned });

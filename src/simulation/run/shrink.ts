@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { anyHistory, type History } from '../history/history.ts';
+import { anyHistory, type SimulatedHistory } from '../history/history.ts';
 import { type Case, isKnown } from './cases.ts';
 import type { Player } from './threads.ts';
 
@@ -9,12 +9,12 @@ import type { Player } from './threads.ts';
  */
 export async function shrink(
   player: Player,
-  history: History,
+  history: SimulatedHistory,
   { id, known }: { readonly id: string; readonly known: readonly Case[] },
   isLate: () => boolean,
-): Promise<History> {
+): Promise<SimulatedHistory> {
   const results = new Map<string, boolean>();
-  const fails = async (candidate: History): Promise<boolean> => {
+  const fails = async (candidate: SimulatedHistory): Promise<boolean> => {
     if (isLate()) return false;
     const key = JSON.stringify(candidate);
     const result =
@@ -28,9 +28,9 @@ export async function shrink(
   return withoutSteps(await withSimplerParameters(await withoutSteps(history, fails), fails), fails);
 }
 
-type Fails = (candidate: History) => Promise<boolean>;
+type Fails = (candidate: SimulatedHistory) => Promise<boolean>;
 
-async function withSimplerParameters(history: History, fails: Fails): Promise<History> {
+async function withSimplerParameters(history: SimulatedHistory, fails: Fails): Promise<SimulatedHistory> {
   let best = history;
   const property = fc.property(anyHistory(history), async (candidate) => {
     if (!(await fails(candidate))) return true;
@@ -43,7 +43,7 @@ async function withSimplerParameters(history: History, fails: Fails): Promise<Hi
 }
 
 /** Removes ever smaller runs of steps. fast-check would try each parameter first, and a try takes up to seconds. */
-async function withoutSteps(history: History, fails: Fails): Promise<History> {
+async function withoutSteps(history: SimulatedHistory, fails: Fails): Promise<SimulatedHistory> {
   let best = history;
   for (let size = Math.ceil(best.steps.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
     for (let end = best.steps.length; end > 0; end -= size) {

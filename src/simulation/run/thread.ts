@@ -1,12 +1,12 @@
 /** A thread of `Threads`. It plays each history that it is sent, and reports that its clock runs until it sends the outcome. */
 import { parentPort, workerData } from 'node:worker_threads';
-import type { History } from '../history/history.ts';
+import type { SimulatedHistory } from '../history/history.ts';
 import { type Bundles, loadPrograms } from '../programs/programs.ts';
 import { type Outcome, play, type PlayOptions } from './play.ts';
 
 /** What the thread is sent. */
 export interface Task {
-  readonly history: History;
+  readonly history: SimulatedHistory;
   readonly options: PlayOptions;
 }
 
@@ -14,7 +14,7 @@ export interface Task {
 export type Reply = 'running' | Outcome;
 
 /** Milliseconds between two reports, at least. */
-const REPORT_INTERVAL = 100;
+const REPORT_INTERVAL_MS = 100;
 
 const programs = loadPrograms(workerData as Bundles);
 let lastReport = 0;
@@ -24,7 +24,7 @@ function reply(message: Reply): void {
 }
 
 function reportRunning(): void {
-  if (performance.now() - lastReport < REPORT_INTERVAL) return;
+  if (performance.now() - lastReport < REPORT_INTERVAL_MS) return;
   lastReport = performance.now();
   reply('running');
 }

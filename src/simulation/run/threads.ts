@@ -1,7 +1,7 @@
 import { on } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
-import type { History } from '../history/history.ts';
+import type { SimulatedHistory } from '../history/history.ts';
 import type { Bundles } from '../programs/programs.ts';
 import type { Outcome, PlayOptions } from './play.ts';
 import type { Reply, Task } from './thread.ts';
@@ -11,11 +11,11 @@ export interface Player {
   /** How many it plays at a time. Further ones wait. */
   readonly size: number;
   /** @throws if the simulation itself fails, naming the seed */
-  play(history: History, options?: PlayOptions): Promise<Outcome>;
+  play(history: SimulatedHistory, options?: PlayOptions): Promise<Outcome>;
 }
 
 /** Milliseconds of real time. A timer takes about one, and the start of a thread some seconds on a busy machine. */
-const STANDSTILL = 30_000;
+const STANDSTILL_MS = 30_000;
 
 /** Plays histories in one thread for each core. Only from outside can a program be stopped that never yields. */
 export class Threads implements Player, AsyncDisposable {
@@ -28,12 +28,12 @@ export class Threads implements Player, AsyncDisposable {
   #playing = 0;
 
   /** @param standstill milliseconds of real time without a simulated timer, after which a history counts as hung */
-  constructor(bundles: Bundles, standstill = STANDSTILL) {
+  constructor(bundles: Bundles, standstill = STANDSTILL_MS) {
     this.#bundles = bundles;
     this.#standstill = standstill;
   }
 
-  async play(history: History, options: PlayOptions = {}): Promise<Outcome> {
+  async play(history: SimulatedHistory, options: PlayOptions = {}): Promise<Outcome> {
     if (this.#playing < this.size) this.#playing += 1;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     try {
@@ -79,7 +79,7 @@ export class Threads implements Player, AsyncDisposable {
 }
 
 /** All else that the history had shown is lost with its thread. */
-function hung({ steps }: History, milliseconds: number): Outcome {
+function hung({ steps }: SimulatedHistory, milliseconds: number): Outcome {
   const [id, says] = [
     'ends/hangs',
     `the simulated clock has stood still for ${milliseconds / 1_000} s of real time`,

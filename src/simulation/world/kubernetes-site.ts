@@ -35,12 +35,12 @@ const OPERATOR_ENV = {
 };
 const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
 /** Milliseconds until Kubernetes starts an operator again that has died. */
-const RESTART = 10_000;
+const RESTART_MS = 10_000;
 /** Milliseconds without a write after which the programs count as finished. */
-const QUIET = 20_000;
+const QUIET_MS = 20_000;
 
 /** Milliseconds within which the manual promises that the operator notices what others have done to the bucket. */
-const LISTING_DELAY = 70 * MINUTE;
+const LISTING_DELAY_MS = 70 * MINUTE;
 
 /** Production in Kubernetes, run by the operator. */
 export class KubernetesSite implements Site {
@@ -105,7 +105,7 @@ export class KubernetesSite implements Site {
 
   /** Whether the operator has had the time that it may take to notice what others did to the bucket at `time`. */
   hasListedSince(time: number): boolean {
-    const isLate = this.#world.clock.now() - time > LISTING_DELAY;
+    const isLate = this.#world.clock.now() - time > LISTING_DELAY_MS;
     return (
       isLate && this.operator !== undefined && !this.bucket.isDown && this.#world.mayBackups('list', 'read')
     );
@@ -119,7 +119,7 @@ export class KubernetesSite implements Site {
     this.operator = operator;
     this.kubernetes.api.patchStatus(Deployment, OPERATOR, { availableReplicas: 1 });
     operator.onEnd(() => {
-      this.#world.clock.after(RESTART, () => {
+      this.#world.clock.after(RESTART_MS, () => {
         if (this.operator === operator) this.startOperator();
       });
     });
@@ -230,7 +230,7 @@ export class KubernetesSite implements Site {
     const end = clock.now() + 10 * MINUTE;
     for (let version = 0; version !== this.kubernetes.api.version && clock.now() < end;) {
       version = this.kubernetes.api.version;
-      await clock.run(QUIET);
+      await clock.run(QUIET_MS);
     }
   }
 

@@ -8,7 +8,7 @@ import { withTimeout, untilAborted } from '../../base/time.ts';
 import { formatDuration } from '../../base/units.ts';
 import { field, words, type Words } from '../../base/words.ts';
 import { directAgent } from '../common/connection.ts';
-import type { StoreContext, Transport } from '../common/transport.ts';
+import type { StoreContext, StoreTransport } from '../common/transport.ts';
 import { CREDENTIALS, IDENTITY_HOLDER } from '../common/wording.ts';
 
 /** The address of a storage account, and the login to it. */
@@ -224,7 +224,7 @@ function lazyTokenSource(make: () => Promise<TokenSource>, timeout: number, hint
   };
 }
 
-async function findIdentity(environment: NodeJS.ProcessEnv, transport: Transport): Promise<TokenSource> {
+async function findIdentity(environment: NodeJS.ProcessEnv, transport: StoreTransport): Promise<TokenSource> {
   const { ManagedIdentityCredential, WorkloadIdentityCredential } = await import('@azure/identity');
   const clientId = environment['AZURE_CLIENT_ID'];
   if (!environment['AZURE_FEDERATED_TOKEN_FILE']) {
@@ -240,7 +240,7 @@ async function findIdentity(environment: NodeJS.ProcessEnv, transport: Transport
 /** How the library reaches an authority; Microsoft's own if undefined. */
 function loginOptions(
   authority: string | undefined,
-  transport: Transport,
+  transport: StoreTransport,
 ): { disableInstanceDiscovery: boolean; agent: Agent } {
   return {
     disableInstanceDiscovery: isPrivate(authority),

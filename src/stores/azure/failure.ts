@@ -93,7 +93,7 @@ export function isRefused(error: unknown): boolean {
 }
 
 /** Whether the service refused to write because there is an object with this key. */
-export function isExisting(error: unknown): boolean {
+export function isBlobExisting(error: unknown): boolean {
   return AZURE.names[responseOf(error)?.name ?? ''] === MEANINGS.objectExists;
 }
 

@@ -19,7 +19,7 @@ import type { StoreContext } from '../common/transport.ts';
 import { PartUpload } from '../common/upload.ts';
 import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StaleUploads, Upload } from '../store.ts';
 import { accountFor } from './credentials.ts';
-import { AZURE, isExisting, isRefused, lacksPermission } from './failure.ts';
+import { AZURE, isBlobExisting, isRefused, lacksPermission } from './failure.ts';
 import { AzureUpload, crc64, type BlobMarks } from './upload.ts';
 
 /** The most blocks that Azure accepts in one blob. */
@@ -104,7 +104,8 @@ export class AzureStore implements ObjectStore {
         await blob.upload(body, body.length, options);
       } catch (error) {
         // The object may be ours, if the response to an earlier attempt was lost.
-        if (attempt === 1 || !isExisting(error) || !(await this.#hasContent(key, body, signal))) throw error;
+        if (attempt === 1 || !isBlobExisting(error) || !(await this.#hasContent(key, body, signal)))
+          throw error;
       }
     });
   }

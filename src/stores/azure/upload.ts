@@ -3,10 +3,10 @@ import { StorageCRC64Calculator } from '@azure/storage-common';
 import { randomBytes } from 'node:crypto';
 import { Failure } from '../../base/failure.ts';
 import { sliced } from '../common/connection.ts';
-import type { Part } from '../common/parts.ts';
-import type { Purpose, Requests } from '../common/requests.ts';
+import type { UploadPart } from '../common/parts.ts';
+import type { RequestPurpose, Requests } from '../common/requests.ts';
 import type { UploadSteps } from '../common/upload.ts';
-import { isExisting, lacksPermission } from './failure.ts';
+import { isBlobExisting, lacksPermission } from './failure.ts';
 
 /** What every new blob is sent with. */
 export interface BlobMarks {
@@ -44,7 +44,7 @@ export class AzureUpload implements UploadSteps<string | undefined> {
     this.#blob = options.blob;
   }
 
-  async send({ number, body }: Part, signal: AbortSignal): Promise<void> {
+  async send({ number, body }: UploadPart, signal: AbortSignal): Promise<void> {
     // Azure refuses an empty block; an empty object is an empty list.
     if (body.length === 0) return;
     const name = Buffer.from(`${this.#prefix}-${String(number).padStart(5, '0')}`).toString('base64');
@@ -69,7 +69,7 @@ export class AzureUpload implements UploadSteps<string | undefined> {
         return (await this.#blob.commitBlockList([...this.#blocks.keys()], options)).etag;
       } catch (error) {
         // The object may be ours, if the response to an earlier attempt was lost.
-        const made = attempt > 1 && isExisting(error) ? await this.#findMade(signal) : undefined;
+        const made = attempt > 1 && isBlobExisting(error) ? await this.#findMade(signal) : undefined;
         if (made === undefined) throw error;
         return made;
       }
@@ -115,7 +115,7 @@ export class AzureUpload implements UploadSteps<string | undefined> {
   }
 
   #run<T>(signal: AbortSignal, send: (attempt: number) => Promise<T>): Promise<T> {
-    const purpose: Purpose = { signal, key: this.#blob.name };
+    const purpose: RequestPurpose = { signal, key: this.#blob.name };
     return this.#options.requests.run(purpose, send);
   }
 }

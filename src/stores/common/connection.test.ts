@@ -4,7 +4,7 @@ import http from 'node:http';
 import https from 'node:https';
 import net, { type AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { Transport } from './transport.ts';
+import { StoreTransport } from './transport.ts';
 
 const servers: net.Server[] = [];
 const tunnels: Duplex[] = [];
@@ -15,7 +15,7 @@ afterEach(() => {
 
 function agentBehind(proxy: net.Server, url: URL, timeout: number): http.Agent {
   const address = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-  return new Transport({ proxy: address }, { credentials: {}, timeout }, {}).agentFor(url);
+  return new StoreTransport({ proxy: address }, { credentials: {}, timeout }, {}).agentFor(url);
 }
 
 test('closes an idle connection and reports the timeout', async () => {
@@ -24,7 +24,7 @@ test('closes an idle connection and reports the timeout', async () => {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
   const request = http
-    .request(url, { agent: new Transport({}, { credentials: {}, timeout: 50 }, {}).agentFor(url) })
+    .request(url, { agent: new StoreTransport({}, { credentials: {}, timeout: 50 }, {}).agentFor(url) })
     .end();
   await expect(once(request, 'response')).rejects.toMatchObject({
     code: 'ETIMEDOUT',

@@ -66,7 +66,7 @@ export interface ErrorResponse {
 }
 
 /** What a request is about, for messages. */
-export interface Subject {
+export interface RequestSubject {
   /** Where the store is: `s3://bucket at https://…`. */
   readonly location: string;
   /** The bucket or object: `s3://bucket/key`. */
@@ -86,11 +86,16 @@ export interface Dialect {
   /** Names of errors that are retryable regardless of their status. */
   readonly retryableNames?: ReadonlySet<string>;
   /** Looked at before everything else: meanings that depend on more than the name. */
-  readonly special?: (error: unknown, about: Subject) => Meaning | OwnFailure | undefined;
+  readonly special?: (error: unknown, about: RequestSubject) => Meaning | OwnFailure | undefined;
 }
 
 /** Any error as a failure that names the bucket or object, the cause and the fix. */
-export function storeFailure(error: unknown, dialect: Dialect, about: Subject, now = Date.now()): Failure {
+export function storeFailure(
+  error: unknown,
+  dialect: Dialect,
+  about: RequestSubject,
+  now = Date.now(),
+): Failure {
   if (error instanceof Failure) return error;
   const { location, subject } = about;
   const special = dialect.special?.(error, about);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { PartWriter, type Part } from './parts.ts';
+import { PartWriter, type UploadPart } from './parts.ts';
 
 interface Sent {
   number: number;
@@ -8,7 +8,7 @@ interface Sent {
   last: boolean;
 }
 
-const keep = (sent: Sent[]) => async (part: Part) => {
+const keep = (sent: Sent[]) => async (part: UploadPart) => {
   await Promise.resolve();
   sent.push({ number: part.number, offset: part.offset, text: part.body.toString(), last: part.last });
 };

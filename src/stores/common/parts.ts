@@ -2,7 +2,7 @@ import { Failure } from '../../base/failure.ts';
 import { field, words } from '../../base/words.ts';
 
 /** One part of an upload. `body` is only valid until the promise of `send` settles: its memory is used again. */
-export interface Part {
+export interface UploadPart {
   /** 1 for the first part. */
   readonly number: number;
   /** Offset of the part's first byte in the object. */
@@ -20,7 +20,7 @@ export interface PartWriterOptions {
   readonly concurrency: number;
   /** The most parts that the store takes in one object. */
   readonly maxParts: number;
-  readonly send: (part: Part) => Promise<void>;
+  readonly send: (part: UploadPart) => Promise<void>;
 }
 
 /**

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { connectionProblem, proxiesFor, type Proxies } from './proxy.ts';
-import { Transport } from './transport.ts';
+import { StoreTransport } from './transport.ts';
 
 const PROXY = 'http://backup:secret@proxy.corp:3128';
 
@@ -60,7 +60,7 @@ describe('proxiesFor', () => {
     ['3rd.example.com', 's3.3rd.example.com'],
     ['*', 'minio.minio'],
   ])('NO_PROXY=%s applies to %s', async (exceptions, host) => {
-    const transport = new Transport(
+    const transport = new StoreTransport(
       { proxy: 'http://proxy.invalid' },
       { credentials: {}, timeout: 1_000 },
       { NO_PROXY: exceptions },

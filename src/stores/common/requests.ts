@@ -3,13 +3,13 @@ import { Failure } from '../../base/failure.ts';
 import { retry, sleep, untilAborted } from '../../base/time.ts';
 import { batchesOf } from './batches.ts';
 import { isRetryable, storeFailure, type Dialect } from './failure.ts';
-import type { Transport } from './transport.ts';
+import type { StoreTransport } from './transport.ts';
 
 /** How often a request is tried. With the default delay, that takes about 15 s. */
 const ATTEMPTS = 6;
 
 /** What a request is for. */
-export interface Purpose {
+export interface RequestPurpose {
   readonly signal: AbortSignal;
   /** The object; without one, the request is about the bucket. */
   readonly key?: string | undefined;
@@ -24,11 +24,11 @@ export interface Bucket {
   /** Where the store is, for messages: `s3://bucket at https://…`. */
   readonly location: string;
   readonly dialect: Dialect;
-  readonly transport: Transport;
+  readonly transport: StoreTransport;
 }
 
 /** An object that is being read, for {@link Requests.resume}. */
-export interface Reading extends Purpose {
+export interface ResumableRead extends RequestPurpose {
   /** Bytes of the whole object. */
   readonly bytes: number;
   /** Requests the object from this offset to its end. */
@@ -43,7 +43,7 @@ export class Requests {
   readonly location: string;
   readonly #uri: string;
   readonly #dialect: Dialect;
-  readonly #transport: Transport;
+  readonly #transport: StoreTransport;
 
   constructor({ uri, location, dialect, transport }: Bucket) {
     this.location = location;
@@ -58,7 +58,7 @@ export class Requests {
   }
 
   /** The response to a request. `send` sends it once, and gets the number of the attempt, from 1. */
-  async run<T>(purpose: Purpose, send: (attempt: number) => Promise<T>): Promise<T> {
+  async run<T>(purpose: RequestPurpose, send: (attempt: number) => Promise<T>): Promise<T> {
     const { signal } = purpose;
     try {
       // The SDKs follow the signal only once they have credentials, and fetching those may take long.
@@ -77,7 +77,10 @@ export class Requests {
   }
 
   /** {@link run}, but undefined if there is no such object. */
-  async runUnlessMissing<T>(purpose: Purpose, send: (attempt: number) => Promise<T>): Promise<T | undefined> {
+  async runUnlessMissing<T>(
+    purpose: RequestPurpose,
+    send: (attempt: number) => Promise<T>,
+  ): Promise<T | undefined> {
     try {
       return await this.run(purpose, send);
     } catch (error) {
@@ -92,14 +95,17 @@ export class Requests {
    */
   resume(
     first: AsyncIterable<Buffer>,
-    reading: Reading,
+    reading: ResumableRead,
   ): AsyncGenerator<Buffer, void, undefined> & LendingChunks {
-    const openAt: Reading['openAt'] = async (offset) => batchesOf(await reading.openAt(offset));
+    const openAt: ResumableRead['openAt'] = async (offset) => batchesOf(await reading.openAt(offset));
     const lend = (): AsyncIterable<Buffer> => this.#readToEnd(batchesOf(first), { ...reading, openAt });
     return Object.assign(this.#readToEnd(first, reading), { lend });
   }
 
-  async *#readToEnd(first: AsyncIterable<Buffer>, reading: Reading): AsyncGenerator<Buffer, void, undefined> {
+  async *#readToEnd(
+    first: AsyncIterable<Buffer>,
+    reading: ResumableRead,
+  ): AsyncGenerator<Buffer, void, undefined> {
     const { bytes, openAt, signal } = reading;
     let offset = 0;
     let body: AsyncIterable<Buffer> | undefined = first;
@@ -129,7 +135,7 @@ export class Requests {
     this.#transport.close();
   }
 
-  #explain(error: unknown, { key, permission }: Purpose): Failure {
+  #explain(error: unknown, { key, permission }: RequestPurpose): Failure {
     return storeFailure(error, this.#dialect, {
       location: this.location,
       subject: this.uriOf(key),

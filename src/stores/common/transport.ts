@@ -12,14 +12,14 @@ import { proxiesFor, type Proxies } from './proxy.ts';
 import { reuseReadBuffer } from './read-buffer.ts';
 
 /** Milliseconds before a request is sent for the second time. */
-const RETRY_DELAY = 500;
+const RETRY_DELAY_MS = 500;
 
 /**
  * The connections of one store, and of the services that issue its tokens: their proxy, CA and timeout.
  *
  * It changes nothing in the process, so stores with different proxies and CAs work side by side.
  */
-export class Transport {
+export class StoreTransport {
   readonly proxies: Proxies;
   /** Milliseconds before the first retry of a request. */
   readonly retryDelay: number;
@@ -42,7 +42,7 @@ export class Transport {
     this.proxies = proxy
       ? proxiesFor(proxy, 'credentials: proxy', environment)
       : proxiesFor(target.proxy, field('target.proxy'), environment);
-    this.retryDelay = access.retryDelay ?? RETRY_DELAY;
+    this.retryDelay = access.retryDelay ?? RETRY_DELAY_MS;
     this.#timeout = access.timeout;
     this.#onDelivered = access.onDelivered;
     this.#environment = environment;
@@ -111,7 +111,7 @@ export class Transport {
 
 /** What the class of a provider is opened with. */
 export interface StoreContext extends StoreAccess {
-  readonly transport: Transport;
+  readonly transport: StoreTransport;
 }
 
 /**

@@ -2,7 +2,7 @@ import { asFailure, Failure } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
 import { words } from '../../base/words.ts';
 import type { StoredObject, Upload } from '../store.ts';
-import { PartWriter, type Part } from './parts.ts';
+import { PartWriter, type UploadPart } from './parts.ts';
 
 /**
  * What a provider does for one upload. `Made` is what it knows of the object that it has made.
@@ -11,7 +11,7 @@ import { PartWriter, type Part } from './parts.ts';
  */
 export interface UploadSteps<Made> {
   /** Sends a part. Called in the order of the parts; several may be on their way. */
-  send(part: Part, signal: AbortSignal): Promise<void>;
+  send(part: UploadPart, signal: AbortSignal): Promise<void>;
   /** Makes the object visible, unless there is one with this key (`object-exists`). Called once all parts are sent. */
   complete(bytes: number, signal: AbortSignal): Promise<Made>;
   /** Verifies the stored bytes and returns how; fails with `store-unproven` if they differ from those sent. */

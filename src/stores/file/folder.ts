@@ -17,7 +17,7 @@ const OF_THE_VOLUME = new Set(['lost+found', '.snapshot']);
 const isNoName = (name: string): boolean => ['', '.', '..'].includes(name);
 
 /** A file below the folder. */
-export interface Entry {
+export interface FileEntry {
   /** The key of the object; for a partial file, the key that it would have got. */
   readonly key: string;
   readonly path: string;
@@ -70,14 +70,14 @@ export class Folder {
   }
 
   /** All files whose key begins with `prefix`, in the order in which object stores list them: by the bytes of the keys. */
-  async *entries(prefix: string): AsyncGenerator<Entry> {
+  async *entries(prefix: string): AsyncGenerator<FileEntry> {
     await this.requireFolder();
     // By the path that writes use, and not by the names above it: a share may ignore case, or spell an accent in another way.
     const parent = folderOf(prefix);
     if (!parent.split('/').slice(0, -1).some(isNoName)) yield* this.#below(parent, prefix);
   }
 
-  async *#below(parent: string, prefix: string): AsyncGenerator<Entry> {
+  async *#below(parent: string, prefix: string): AsyncGenerator<FileEntry> {
     const folder = join(this.root, parent);
     const found = (await readFolder(folder, { root: this.root, isOptional: !prefix.startsWith(parent) }))
       .filter((entry) => !(parent === '' && OF_THE_VOLUME.has(entry.name)))

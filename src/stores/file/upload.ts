@@ -5,7 +5,7 @@ import { crc32 } from 'node:zlib';
 import { Failure } from '../../base/failure.ts';
 import { untilAborted } from '../../base/time.ts';
 import { MEANINGS } from '../common/failure.ts';
-import type { Part } from '../common/parts.ts';
+import type { UploadPart } from '../common/parts.ts';
 import type { UploadSteps } from '../common/upload.ts';
 import { codeOf, fileFailure, type Folder } from './folder.ts';
 import { inheritOwner } from './owner.ts';
@@ -55,7 +55,7 @@ export class FileUpload implements UploadSteps<unknown> {
     }
   }
 
-  send(part: Part, signal: AbortSignal): Promise<void> {
+  send(part: UploadPart, signal: AbortSignal): Promise<void> {
     return untilAborted(() => this.#append(part), signal);
   }
 
@@ -88,7 +88,7 @@ export class FileUpload implements UploadSteps<unknown> {
     }
   }
 
-  async #append({ offset, body }: Part): Promise<void> {
+  async #append({ offset, body }: UploadPart): Promise<void> {
     try {
       for (let done = 0; done < body.length;) {
         const { bytesWritten } = await this.#file.write(body, done, body.length - done, offset + done);

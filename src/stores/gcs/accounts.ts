@@ -53,7 +53,7 @@ interface Billing {
 }
 
 /** The service account to impersonate. */
-export interface Role {
+export interface Impersonation {
   /** The email address of the service account. */
   readonly account: string;
   /** Service accounts in between, each of which may impersonate the next one. */
@@ -65,7 +65,7 @@ export interface Role {
 /** `source`, impersonating a service account that allows it. */
 export function impersonate(
   source: AuthClient,
-  { account, delegates = [], endpoint }: Role,
+  { account, delegates = [], endpoint }: Impersonation,
   options: Billing = {},
 ): AuthClient {
   return quietly(
@@ -238,7 +238,7 @@ class Fields {
   }
 
   /** The service account in the address that issues its tokens, and the service there. */
-  role(name: string): Pick<Role, 'account' | 'endpoint'> {
+  role(name: string): Pick<Impersonation, 'account' | 'endpoint'> {
     const address = /^(https?:\/\/[^/]+)\/.*\/serviceAccounts\/([^/]+):generateAccessToken$/.exec(
       this.text(name),
     );

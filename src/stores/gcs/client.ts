@@ -4,9 +4,9 @@ import { Storage, type Bucket, type File } from '@google-cloud/storage';
 import { gaxios, PassThroughClient } from 'google-auth-library';
 import { sliced } from '../common/connection.ts';
 import { Requests } from '../common/requests.ts';
-import type { Transport } from '../common/transport.ts';
-import type { Identity } from './credentials.ts';
-import { GOOGLE_CLOUD, readJson, Refusal } from './failure.ts';
+import type { StoreTransport } from '../common/transport.ts';
+import type { GcsIdentity } from './credentials.ts';
+import { GOOGLE_CLOUD, readJson, GcsErrorResponse } from './failure.ts';
 
 /** Where the API is unless the target names an endpoint. */
 export const GOOGLE = new URL('https://storage.googleapis.com');
@@ -31,8 +31,8 @@ export interface GcsRequestsOptions {
   readonly project: string | undefined;
   /** The key that encrypts what is written, instead of the bucket's. */
   readonly kmsKey: string | undefined;
-  readonly identity: Identity;
-  readonly transport: Transport;
+  readonly identity: GcsIdentity;
+  readonly transport: StoreTransport;
 }
 
 /** Passes each request of the library to {@link GcsRequests.send}. */
@@ -109,7 +109,7 @@ export class GcsRequests extends Requests {
     return (await this.send<http.IncomingMessage>({ url, headers, responseType: 'stream' }, signal)).data;
   }
 
-  /** Sends one request once. Rejects with a {@link Refusal} or an error of the connection. */
+  /** Sends one request once. Rejects with a {@link GcsErrorResponse} or an error of the connection. */
   async send<T>(request: gaxios.GaxiosOptions, signal: AbortSignal): Promise<gaxios.GaxiosResponse<T>> {
     const billed = this.#mayBill;
     try {
@@ -156,7 +156,7 @@ export class GcsRequests extends Requests {
       signal,
     );
     const status = response.statusCode ?? 0;
-    if (!validateStatus?.(status)) throw await Refusal.read(response);
+    if (!validateStatus?.(status)) throw await GcsErrorResponse.read(response);
     // Objects are described in responses to GET, and to the PUT that ends an upload.
     const mayBeEmpty = status === INCOMPLETE || !['GET', 'PUT'].includes(method);
     const data = responseType === 'stream' ? response : await readJson(response, mayBeEmpty);
@@ -170,7 +170,9 @@ export class GcsRequests extends Requests {
 
 function isAboutProject(error: unknown): boolean {
   return (
-    error instanceof Refusal && error.status === 403 && /serviceusage\.services\.use/.test(error.message)
+    error instanceof GcsErrorResponse &&
+    error.status === 403 &&
+    /serviceusage\.services\.use/.test(error.message)
   );
 }
 

@@ -6,12 +6,12 @@ import { words } from '../../base/words.ts';
 import { directAgent } from '../common/connection.ts';
 import { connectionFailure, LoginFailure, isRetryableStatus } from '../common/failure.ts';
 import type { Proxies } from '../common/proxy.ts';
-import type { StoreContext, Transport } from '../common/transport.ts';
+import type { StoreContext, StoreTransport } from '../common/transport.ts';
 import { CLOCK, CREDENTIALS, IDENTITY_HOLDER, THE_SECRET } from '../common/wording.ts';
 import { accountIn, impersonate, isGoogle, routeKey, SCOPES } from './accounts.ts';
 
 /** Gives the headers that authenticate a request. */
-export type Identity = (signal: AbortSignal) => Promise<Record<string, string>>;
+export type GcsIdentity = (signal: AbortSignal) => Promise<Record<string, string>>;
 
 /**
  * The first identity that there is: `credentials.json` in the Secret; none at an http endpoint (an emulator, and a token would
@@ -20,7 +20,7 @@ export type Identity = (signal: AbortSignal) => Promise<Record<string, string>>;
  * @param account the service account to impersonate, if any
  * @throws {Failure} `config` if `credentials.json` cannot be used, naming its field, or has another name
  */
-export function identityFor(endpoint: URL, context: StoreContext, account?: string): Identity {
+export function identityFor(endpoint: URL, context: StoreContext, account?: string): GcsIdentity {
   const { credentials, transport } = context;
   const store = account === undefined ? endpoint : undefined;
   const acting = (source: AuthClient): AuthClient =>
@@ -43,7 +43,7 @@ export function identityFor(endpoint: URL, context: StoreContext, account?: stri
 }
 
 /** Makes a client, and the clients that it impersonates with, fetch their tokens through the proxy and with the CA of the store. */
-function withTransport(client: AuthClient, transport: Transport): AuthClient {
+function withTransport(client: AuthClient, transport: StoreTransport): AuthClient {
   // The library creates these without our options: the token exchange of federation always, the other if it reads the file itself.
   const { stsCredential, sourceClient } = client as {
     stsCredential?: Pick<AuthClient, 'transporter'>;
@@ -88,7 +88,7 @@ async function defaultAccount(store: URL | undefined): Promise<AuthClient> {
 }
 
 /** Token services can be silent for ever, so the store's timeout applies to them too. */
-function bounded(source: Source, { timeout, transport }: StoreContext): Identity {
+function bounded(source: Source, { timeout, transport }: StoreContext): GcsIdentity {
   const late = (): Failure =>
     new Failure('store-login', `no Google credentials: no response for ${formatDuration(timeout)}`, {
       hint:

@@ -8,12 +8,12 @@ import {
   webPage,
   type Dialect,
   type Meaning,
-  type Subject,
+  type RequestSubject,
 } from '../common/failure.ts';
 import { ObjectProtected } from '../failures.ts';
 
 /** An error response of Google Cloud Storage. */
-export class Refusal extends Error {
+export class GcsErrorResponse extends Error {
   override readonly name = 'Refusal';
   readonly status: number;
   /** The `Date` header. */
@@ -32,13 +32,13 @@ export class Refusal extends Error {
   }
 
   /** Reads a response to its end: JSON from the API itself, plain text from its uploads, anything from a proxy. */
-  static async read(response: IncomingMessage): Promise<Refusal> {
+  static async read(response: IncomingMessage): Promise<GcsErrorResponse> {
     return refusalOf(response, await text(response));
   }
 }
 
-function refusalOf({ statusCode = 0, headers: { date } }: IncomingMessage, body: string): Refusal {
-  return new Refusal(statusCode, messageIn(body) || 'an empty response', { date, body });
+function refusalOf({ statusCode = 0, headers: { date } }: IncomingMessage, body: string): GcsErrorResponse {
+  return new GcsErrorResponse(statusCode, messageIn(body) || 'an empty response', { date, body });
 }
 
 /**
@@ -74,7 +74,7 @@ const ROLES: Record<string, string> = {
 /** How Google reports errors. It has no names for them, only statuses and sentences. */
 export const GOOGLE_CLOUD: Dialect = {
   responseIn: (error) => {
-    if (!(error instanceof Refusal)) return undefined;
+    if (!(error instanceof GcsErrorResponse)) return undefined;
     const { status, message, date, body } = error;
     return { status, message, date, body };
   },
@@ -87,7 +87,9 @@ export const GOOGLE_CLOUD: Dialect = {
     412: MEANINGS.objectExists,
   },
   special: (error, about) =>
-    error instanceof Refusal && webPage(error.body) === undefined ? sentenceOf(error, about) : undefined,
+    error instanceof GcsErrorResponse && webPage(error.body) === undefined
+      ? sentenceOf(error, about)
+      : undefined,
 };
 
 /** The message without the names of accounts, objects and resources, which may contain any word. */
@@ -97,8 +99,8 @@ function withoutNames(message: string): string {
 
 /** The meaning of a refusal that only its message shows. */
 function sentenceOf(
-  { status, message }: Refusal,
-  { permission = '' }: Subject,
+  { status, message }: GcsErrorResponse,
+  { permission = '' }: RequestSubject,
 ): Meaning | typeof ObjectProtected | undefined {
   if (status === 404) {
     const isAboutObject =
@@ -133,18 +135,18 @@ function forbidden(message: string, anonymous: string): Meaning | typeof ObjectP
 }
 
 /** Whether the store refused to write because there is an object with this key. */
-export function isExisting(error: unknown): boolean {
-  return statusOf(error) === 412;
+export function isObjectExisting(error: unknown): boolean {
+  return gcsStatusOf(error) === 412;
 }
 
 /** Whether the response to a chunk means that its upload session no longer exists. */
 export function isSessionGone(error: unknown): boolean {
-  const status = statusOf(error);
+  const status = gcsStatusOf(error);
   return status === 404 || status === 410;
 }
 
 /** The status of the response that an error, or the failure made of it, is about; undefined if there was none. */
-export function statusOf(error: unknown): number | undefined {
+export function gcsStatusOf(error: unknown): number | undefined {
   const response = error instanceof Failure ? error.cause : error;
-  return response instanceof Refusal ? response.status : undefined;
+  return response instanceof GcsErrorResponse ? response.status : undefined;
 }

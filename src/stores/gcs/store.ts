@@ -11,7 +11,7 @@ import { PartUpload } from '../common/upload.ts';
 import type { ObjectBody, ObjectInfo, ObjectStore, StaleUploads, Upload } from '../store.ts';
 import { GcsRequests, GOOGLE, type GcsObject } from './client.ts';
 import { identityFor } from './credentials.ts';
-import { isExisting } from './failure.ts';
+import { isObjectExisting } from './failure.ts';
 import { protectionIn } from './protection.ts';
 import { GcsUpload } from './upload.ts';
 
@@ -76,7 +76,7 @@ export class GcsStore implements ObjectStore {
         });
       } catch (error) {
         // The object may be ours, if the response to an earlier attempt was lost.
-        const found = attempt > 1 && isExisting(error) ? this.#describe(key, signal) : undefined;
+        const found = attempt > 1 && isObjectExisting(error) ? this.#describe(key, signal) : undefined;
         if ((await found?.catch(() => undefined))?.crc32c !== sum) throw error;
       }
     });

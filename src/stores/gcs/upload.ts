@@ -1,10 +1,10 @@
 import { Failure } from '../../base/failure.ts';
 import { crc32c, encodeCrc } from '../common/checksum.ts';
-import type { Part } from '../common/parts.ts';
+import type { UploadPart } from '../common/parts.ts';
 import type { UploadSteps } from '../common/upload.ts';
 import { UploadLost } from '../failures.ts';
 import { GOOGLE, INCOMPLETE, type GcsObject, type GcsRequests } from './client.ts';
-import { isExisting, isSessionGone, Refusal, statusOf } from './failure.ts';
+import { isObjectExisting, isSessionGone, GcsErrorResponse, gcsStatusOf } from './failure.ts';
 
 /** Its responses to a request that ends a session: done, or it was gone already. */
 const ENDED = [499, 200, 204, 404, 410];
@@ -48,7 +48,7 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
     const metadata = storageClass === undefined ? {} : { storageClass };
     const session = await requests.run({ permission: 'storage.objects.create', key, signal }, async () => {
       const [address] = await file.createResumableUpload({ metadata });
-      if (!address) throw new Refusal(200, 'no address to send the chunks to');
+      if (!address) throw new GcsErrorResponse(200, 'no address to send the chunks to');
       // Some emulators, and proxies in front of Google, name only the path.
       return new URL(address, GOOGLE).href;
     });
@@ -56,7 +56,7 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
   }
 
   /** Sends one chunk, and what is left of it again after a fault. */
-  async send(part: Part, signal: AbortSignal): Promise<void> {
+  async send(part: UploadPart, signal: AbortSignal): Promise<void> {
     this.#crc = crc32c(part.body, this.#crc);
     this.#finishing = part.last;
     const end = part.offset + part.body.length;
@@ -107,7 +107,7 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
       .runUnlessMissing(purpose, () => file.delete())
       .catch((error: unknown) => {
         // Another object is there now.
-        if (!isExisting(error)) throw error;
+        if (!isObjectExisting(error)) throw error;
       });
   }
 
@@ -116,13 +116,13 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
     try {
       return (await this.#run(signal, () => this.#askProgress(signal))).object;
     } catch (error) {
-      if ((statusOf(error) ?? 500) < 500) return undefined;
+      if ((gcsStatusOf(error) ?? 500) < 500) return undefined;
       throw error;
     }
   }
 
   /** Sends a chunk from the offset `from` on. */
-  async #put(part: Part, from: number, signal: AbortSignal): Promise<Progress> {
+  async #put(part: UploadPart, from: number, signal: AbortSignal): Promise<Progress> {
     const end = part.offset + part.body.length;
     if (from < part.offset || from > end) {
       const expected = `expected ${part.offset} to ${end}`;
@@ -137,7 +137,8 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
       ...(part.last && { 'x-goog-hash': `crc32c=${encodeCrc(this.#crc)}` }),
     };
     const progress = await this.#exchange(headers, signal, body);
-    if (!progress.object && progress.saved <= from) throw new Refusal(503, 'saved none of the bytes sent');
+    if (!progress.object && progress.saved <= from)
+      throw new GcsErrorResponse(503, 'saved none of the bytes sent');
     return progress;
   }
 

@@ -5,7 +5,7 @@ import {
 } from '@aws-sdk/credential-providers';
 import type { S3ClientConfig } from '@aws-sdk/client-s3';
 import type { Target } from '../../api/target.ts';
-import type { Transport } from '../common/transport.ts';
+import type { StoreTransport } from '../common/transport.ts';
 
 /** Gives the SDK credentials, and new ones before they expire. */
 export type CredentialsProvider = Extract<
@@ -21,7 +21,7 @@ export interface AccessKey {
 }
 
 /** How to log in. */
-export interface Identity {
+export interface S3Identity {
   readonly keys: AccessKey | undefined;
   /** Assumed with the pod's web identity. */
   readonly roleArn: string | undefined;
@@ -29,13 +29,19 @@ export interface Identity {
   readonly assumeRole: Target['assumeRole'];
   readonly region: string;
   /** For STS and SSO. The SDK reaches the metadata services of nodes and containers with agents of its own. */
-  readonly transport: Transport;
+  readonly transport: StoreTransport;
 }
 
 const SESSION = 'openbao-backup';
 
 /** The role for the pod's web identity, or, without one, what the SDK finds; and the role to assume with that or the keys. */
-export function providerFor({ keys, roleArn, assumeRole, region, transport }: Identity): CredentialsProvider {
+export function providerFor({
+  keys,
+  roleArn,
+  assumeRole,
+  region,
+  transport,
+}: S3Identity): CredentialsProvider {
   const clientConfig = { region, requestHandler: transport.agents };
   const found = (): CredentialsProvider =>
     roleArn === undefined

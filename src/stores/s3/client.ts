@@ -4,11 +4,11 @@ import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import { sliced } from '../common/connection.ts';
 import { MEANINGS } from '../common/failure.ts';
-import { Requests, type Purpose } from '../common/requests.ts';
+import { Requests, type RequestPurpose } from '../common/requests.ts';
 import type { StoreContext } from '../common/transport.ts';
 import { s3Credentials } from './credentials.ts';
 import { encryptionFailure, encryptionOf, type Encryption } from './encryption.ts';
-import { ignoreForbidden, s3Dialect, statusOf } from './failure.ts';
+import { ignoreAccessDenied, s3Dialect, s3StatusOf } from './failure.ts';
 import { endsListsEarly, watchForSeaweedFs } from './seaweedfs.ts';
 
 /** A request that makes an object. */
@@ -85,7 +85,7 @@ export class S3Requests extends Requests {
       );
     } catch (error) {
       // Only the status counts: it has no body, and stores differ in its headers.
-      if (statusOf(error) === 404) return undefined;
+      if (s3StatusOf(error) === 404) return undefined;
       throw error;
     }
   }
@@ -96,7 +96,7 @@ export class S3Requests extends Requests {
       return await this.find(key, signal, { ChecksumMode: 'ENABLED' });
     } catch (error) {
       // The response to HEAD has no body that could name the header as the cause.
-      if (statusOf(error) !== 400 && statusOf(error) !== 501) throw error;
+      if (s3StatusOf(error) !== 400 && s3StatusOf(error) !== 501) throw error;
       return this.find(key, signal);
     }
   }
@@ -110,7 +110,7 @@ export class S3Requests extends Requests {
     if (this.#encryption.ServerSideEncryption === undefined) return;
     const reported =
       responses.findLast((response) => response.ServerSideEncryption !== undefined) ??
-      (await this.find(key, signal).catch(ignoreForbidden));
+      (await this.find(key, signal).catch(ignoreAccessDenied));
     const failure = encryptionFailure(this.uriOf(key), this.#encryption, reported ?? {});
     if (failure) throw failure;
   }
@@ -126,7 +126,7 @@ export class S3Requests extends Requests {
       if ((await this.find(key, signal)) === undefined) return;
     } catch (error) {
       // No permission to read, a refused login or a wrong region: the response to the write names the reason, which HEAD cannot.
-      if ([400, 401, 403, 405].includes(statusOf(error) ?? 0)) return;
+      if ([400, 401, 403, 405].includes(s3StatusOf(error) ?? 0)) return;
       throw error;
     }
     const { code, description } = MEANINGS.objectExists;
@@ -140,14 +140,14 @@ export class S3Requests extends Requests {
    * A store that does not implement the condition gets the request without it. Then only {@link refuseExisting} protects an object
    * with the same key.
    */
-  async make<T>(purpose: Purpose, { send, findMade }: Making<T>): Promise<T> {
+  async make<T>(purpose: RequestPurpose, { send, findMade }: Making<T>): Promise<T> {
     let condition: { IfNoneMatch?: '*' } = { IfNoneMatch: '*' };
     let responseLost = false;
     const sendOnce = async (): Promise<T> => {
       try {
         return await send(condition);
       } catch (error) {
-        if (statusOf(error) !== 501 || condition.IfNoneMatch === undefined) throw error;
+        if (s3StatusOf(error) !== 501 || condition.IfNoneMatch === undefined) throw error;
         condition = {};
         return send(condition);
       }
@@ -156,7 +156,7 @@ export class S3Requests extends Requests {
       try {
         return await sendOnce();
       } catch (error) {
-        responseLost ||= (statusOf(error) ?? 500) >= 500;
+        responseLost ||= (s3StatusOf(error) ?? 500) >= 500;
         const made = responseLost ? await findMade().catch(() => undefined) : undefined;
         if (made === undefined) throw error;
         return made;

@@ -6,8 +6,8 @@ import { byPlace, field, flag, joinWords, words, type Words } from '../../base/w
 import { connectionFailure, LoginFailure, isRetryableStatus } from '../common/failure.ts';
 import type { StoreContext } from '../common/transport.ts';
 import { IDENTITY_HOLDER, THE_SECRET } from '../common/wording.ts';
-import type { AccessKey, CredentialsProvider, Identity } from './ambient.ts';
-import { statusOf } from './failure.ts';
+import type { AccessKey, CredentialsProvider, S3Identity } from './ambient.ts';
+import { s3StatusOf } from './failure.ts';
 
 type Credentials = NonNullable<S3ClientConfig['credentials']>;
 
@@ -61,12 +61,12 @@ function staticKeys(secret: StoreCredentials): AccessKey | undefined {
  * Loaded on demand: with keys in a Secret, most processes never need it. It is a module of ours because the bundle has no
  * names for a CommonJS package that is imported dynamically.
  */
-async function providerFor(identity: Identity): Promise<CredentialsProvider> {
+async function providerFor(identity: S3Identity): Promise<CredentialsProvider> {
   return (await import('./ambient.ts')).providerFor(identity);
 }
 
 /** The provider, with errors that report that the login failed, not a request to the store. */
-function explained(identity: Identity): CredentialsProvider {
+function explained(identity: S3Identity): CredentialsProvider {
   let chosen: Promise<CredentialsProvider> | undefined;
   return async (options) => {
     try {
@@ -87,15 +87,15 @@ function explained(identity: Identity): CredentialsProvider {
   };
 }
 
-function hintFor({ assumeRole }: Identity, error: unknown): Words {
-  if (assumeRole === undefined || statusOf(error) !== 403) {
+function hintFor({ assumeRole }: S3Identity, error: unknown): Words {
+  if (assumeRole === undefined || s3StatusOf(error) !== 403) {
     return words`Set ${byPlace({ kubernetes: 'credentialsSecretRef', machine: flag('credentials-dir') })}, or give ${IDENTITY_HOLDER} an IAM role.`;
   }
   return `Allow sts:AssumeRole on ${assumeRole.roleArn}, and name the calling identity and the externalId in its trust policy.`;
 }
 
 function isRetryable(error: unknown): boolean {
-  const status = statusOf(error);
+  const status = s3StatusOf(error);
   if (status !== undefined) return isRetryableStatus(status);
   // The SDK reports this both for an agent that is not listening yet and where there is none.
   return messageOf(error).startsWith('Could not load credentials from any providers');

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import type { Failure } from '../../base/failure.ts';
-import { storeFailure, type Subject } from '../common/failure.ts';
+import { storeFailure, type RequestSubject } from '../common/failure.ts';
 import { s3Dialect } from './failure.ts';
 
 const about = { permission: 's3:GetObject', subject: 's3://b/one.snap', location: 's3://b' };
-const explain = (error: Error, subject: Subject = about): Failure =>
+const explain = (error: Error, subject: RequestSubject = about): Failure =>
   storeFailure(error, s3Dialect('us-east-1'), subject);
 
 /** An error response as the SDK reports it. The store's clock is far behind ours, which is not the cause. */

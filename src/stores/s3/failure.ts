@@ -9,7 +9,7 @@ import {
   type ErrorResponse,
   type Dialect,
   type Meaning,
-  type Subject,
+  type RequestSubject,
 } from '../common/failure.ts';
 import { CLOCK, CREDENTIALS } from '../common/wording.ts';
 import { ObjectProtected, UploadLost } from '../failures.ts';
@@ -132,13 +132,13 @@ function responseIn(error: unknown): ErrorResponse | undefined {
 }
 
 /** The HTTP status of the response that an error, or the failure made of it, is about; undefined if there was none. */
-export function statusOf(error: unknown): number | undefined {
+export function s3StatusOf(error: unknown): number | undefined {
   return errorIn(error).$metadata?.httpStatusCode;
 }
 
 /** For `catch` after a request that credentials with only `s3:PutObject` may not send. Other errors are thrown again. */
-export function ignoreForbidden(error: unknown): undefined {
-  if (statusOf(error) !== 403 && asFailure(error).code !== 'store-forbidden') throw error;
+export function ignoreAccessDenied(error: unknown): undefined {
+  if (s3StatusOf(error) !== 403 && asFailure(error).code !== 'store-forbidden') throw error;
   return undefined;
 }
 
@@ -155,7 +155,7 @@ export function blameStorageClass(error: unknown, storageClass: string | undefin
 /** Whether a store refused a request because of a header that it does not know. */
 export function isUnknownFeature(error: unknown): boolean {
   const { name } = errorIn(error);
-  return statusOf(error) === 501 || name === 'InvalidArgument' || name === 'InvalidRequest';
+  return s3StatusOf(error) === 501 || name === 'InvalidArgument' || name === 'InvalidRequest';
 }
 
 function errorIn(error: unknown): SdkError {
@@ -179,9 +179,9 @@ const ENCRYPTION = words`If a policy requires encryption, set ${field('target.se
  * AWS names the missing permission, which can be one for the key of an encrypted bucket, or the kind of policy that denies
  * the request. A response to HEAD names nothing.
  */
-function refusal(error: unknown, { permission: requested = '' }: Subject): Meaning | undefined {
+function refusal(error: unknown, { permission: requested = '' }: RequestSubject): Meaning | undefined {
   const { name = '' } = error as SdkError;
-  if (statusOf(error) !== 403 || !['AccessDenied', 'Unknown'].includes(name)) return undefined;
+  if (s3StatusOf(error) !== 403 || !['AccessDenied', 'Unknown'].includes(name)) return undefined;
   const message = messageOf(error);
   if (lacksRoom({ status: 403, message })) return undefined;
   const permission = /not authorized to perform: (\S+)/.exec(message)?.[1] ?? requested;
@@ -193,7 +193,7 @@ function refusal(error: unknown, { permission: requested = '' }: Subject): Meani
  * After a write the bucket exists and the key is valid, so a store that says otherwise refuses a permission: Oracle hides a bucket
  * behind 404, and gateways use 401 or 405.
  */
-function disguisedRefusal(error: unknown, { permission = '' }: Subject): Meaning | undefined {
+function disguisedRefusal(error: unknown, { permission = '' }: RequestSubject): Meaning | undefined {
   const response = responseIn(error);
   if (response === undefined || permission === 's3:PutObject' || !isRefusal(response, permission))
     return undefined;
@@ -239,7 +239,7 @@ function deniedByPolicy(message: string, permission: string): Denial | undefined
 const USUAL_NAME = /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
 
 /** Whether a request went to another address than the bucket's, because of how the target names the bucket. */
-function misnamedBucket(error: unknown, about: Subject): Meaning | undefined {
+function misnamedBucket(error: unknown, about: RequestSubject): Meaning | undefined {
   const bucket = about.subject.split('/')[2] ?? '';
   const unresolved = bucketInHost(error, bucket, about.location);
   if (unresolved) return unresolved;
@@ -252,7 +252,7 @@ function misnamedBucket(error: unknown, about: Subject): Meaning | undefined {
     };
   }
   // The response to HEAD has no message.
-  if (name === 'Unknown' && statusOf(error) === 400 && !USUAL_NAME.test(bucket)) {
+  if (name === 'Unknown' && s3StatusOf(error) === 400 && !USUAL_NAME.test(bucket)) {
     return { ...MEANINGS.badName, hint: 'Most stores accept lowercase letters, digits, dots and hyphens.' };
   }
   return undefined;

@@ -22,7 +22,7 @@ import { PartUpload } from '../common/upload.ts';
 import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StaleUploads, Upload } from '../store.ts';
 import { S3Requests } from './client.ts';
 import type { Encryption } from './encryption.ts';
-import { blameStorageClass, ignoreForbidden, statusOf } from './failure.ts';
+import { blameStorageClass, ignoreAccessDenied, s3StatusOf } from './failure.ts';
 import { infoOf, readObject } from './objects.ts';
 import { LARGE_PAGE, LISTING_LIMIT } from './seaweedfs.ts';
 import { abortMultipart, S3Upload, type Multipart } from './upload.ts';
@@ -118,7 +118,7 @@ export class S3Store implements ObjectStore {
       if (Size !== undefined) return infoOf({ Key: key, Size, LastModified });
     } catch (error) {
       // The response to HEAD has no body, and that to a list names the reason.
-      if (statusOf(error) !== 403 && statusOf(error) !== 400) throw error;
+      if (s3StatusOf(error) !== 403 && s3StatusOf(error) !== 400) throw error;
     }
     return this.#findListed(key, signal);
   }
@@ -134,7 +134,7 @@ export class S3Store implements ObjectStore {
       return { bytes, chunks };
     } catch (error) {
       const isMissing = (found: ObjectInfo | undefined): boolean => found === undefined;
-      if (statusOf(error) !== 403 || !(await this.#findListed(key, signal).then(isMissing, () => false)))
+      if (s3StatusOf(error) !== 403 || !(await this.#findListed(key, signal).then(isMissing, () => false)))
         throw error;
       const { code, description } = MEANINGS.objectMissing;
       throw new Failure(code, `${this.#requests.uriOf(key)}: ${description}`);
@@ -150,7 +150,7 @@ export class S3Store implements ObjectStore {
       return undefined;
     };
     return findIn({ Prefix: key }).catch((error: unknown) => {
-      ignoreForbidden(error);
+      ignoreAccessDenied(error);
       // A policy may allow only the folder as a prefix.
       return findIn({ Prefix: folderOf(key), StartAfter: key.replace(/.$/su, '') });
     });
@@ -223,7 +223,7 @@ export class S3Store implements ObjectStore {
    */
   async #verifyEndpoint(key: string, signal: AbortSignal): Promise<void> {
     if (!this.#endpointInDoubt) return;
-    await this.list(key, signal).next().catch(ignoreForbidden);
+    await this.list(key, signal).next().catch(ignoreAccessDenied);
     this.#endpointInDoubt = false;
   }
 
@@ -271,7 +271,7 @@ export class S3Store implements ObjectStore {
       );
       return Parts?.[0]?.LastModified;
     } catch (error) {
-      if (statusOf(error) !== 404) throw error;
+      if (s3StatusOf(error) !== 404) throw error;
       return undefined;
     }
   }

@@ -11,12 +11,12 @@ import { crc32 } from 'node:zlib';
 import { Failure } from '../../base/failure.ts';
 import { field, words } from '../../base/words.ts';
 import { combineCrc32, encodeCrc } from '../common/checksum.ts';
-import type { Part } from '../common/parts.ts';
+import type { UploadPart } from '../common/parts.ts';
 import type { UploadSteps } from '../common/upload.ts';
 import type { ObjectStore } from '../store.ts';
 import type { S3Requests } from './client.ts';
 import type { Encryption } from './encryption.ts';
-import { ignoreForbidden, isUnknownFeature, statusOf } from './failure.ts';
+import { ignoreAccessDenied, isUnknownFeature, s3StatusOf } from './failure.ts';
 
 /** A multipart upload as the store knows it. */
 export interface Multipart {
@@ -65,7 +65,7 @@ export class S3Upload implements UploadSteps<StoredChecksums> {
     return new S3Upload(options, await beginMultipart(options), new PartMd5());
   }
 
-  async send({ number, body }: Part, signal: AbortSignal): Promise<void> {
+  async send({ number, body }: UploadPart, signal: AbortSignal): Promise<void> {
     const checksum = this.#verifier.add(body);
     const command = { ...this.#multipart, ...checksum, PartNumber: number, ContentLength: body.length };
     const { client } = this.#requests;
@@ -101,7 +101,7 @@ export class S3Upload implements UploadSteps<StoredChecksums> {
     if (this.#verifier.confirmedBy(made)) return this.#verifier.method;
     // Ceph 16 completes an upload with an empty ETag, but has it in HEAD.
     const lacksETag = !made.ETag?.replaceAll('"', '');
-    if (lacksETag && (await this.#findMade(signal).catch(ignoreForbidden))) return this.#verifier.method;
+    if (lacksETag && (await this.#findMade(signal).catch(ignoreAccessDenied))) return this.#verifier.method;
     const { bytes, chunks } = await this.#store.read(this.#key, signal);
     let sum = 0;
     for await (const chunk of chunks) sum = crc32(chunk, sum);
@@ -208,7 +208,7 @@ export async function abortMultipart(
     );
     return true;
   } catch (error) {
-    if (statusOf(error) !== 404) throw error;
+    if (s3StatusOf(error) !== 404) throw error;
     return false;
   }
 }

@@ -9,7 +9,7 @@ import type { Protection } from '../../api/protection.ts';
 import { Failure } from '../../base/failure.ts';
 import { isMarker, type Histories, type ObjectBody, type ObjectVersion, type Versions } from '../store.ts';
 import type { S3Requests } from './client.ts';
-import { isUnknownFeature, statusOf } from './failure.ts';
+import { isUnknownFeature, s3StatusOf } from './failure.ts';
 import { infoOf, readObject } from './objects.ts';
 import { beforeRelatedKeys } from './seaweedfs.ts';
 
@@ -70,7 +70,7 @@ export class S3Versions implements Versions {
     const needs: string[] = [];
     const unlessForbidden = <T>(reading: Promise<T>, permission: string): Promise<T | undefined> =>
       reading.catch((error: unknown) => {
-        if (statusOf(error) !== 403) throw error;
+        if (s3StatusOf(error) !== 403) throw error;
         needs.push(permission);
         return undefined;
       });
@@ -88,7 +88,7 @@ export class S3Versions implements Versions {
       .run({ permission: READ_LOCK, signal }, () =>
         client.send(new GetObjectLockConfigurationCommand({ Bucket }), { abortSignal: signal }),
       )
-      .catch((error: unknown) => (statusOf(error) === 404 ? undefined : ignoreUnsupported(error)));
+      .catch((error: unknown) => (s3StatusOf(error) === 404 ? undefined : ignoreUnsupported(error)));
     const { Mode, Days = 0, Years = 0 } = response?.ObjectLockConfiguration?.Rule?.DefaultRetention ?? {};
     return Mode && { kind: 'lock', days: Days + 365 * Years, removable: Mode !== 'COMPLIANCE' };
   }

@@ -1,7 +1,7 @@
-import { Transport, type StoreContext } from '../common/transport.ts';
+import { StoreTransport, type StoreContext } from '../common/transport.ts';
 import type { StoreAccess } from '../store.ts';
 
 /** What `openStore` gives to a provider, for a target without a proxy. */
 export function contextFor(credentials: StoreAccess['credentials'] = {}, timeout = 1_000): StoreContext {
-  return { credentials, timeout, transport: new Transport({}, { credentials: {}, timeout }) };
+  return { credentials, timeout, transport: new StoreTransport({}, { credentials: {}, timeout }) };
 }

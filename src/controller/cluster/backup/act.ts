@@ -6,9 +6,9 @@ import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { createJob, endSidecars, permitPod, replaceJob } from '../write-jobs.ts';
 import type { BackupPlan } from './plan.ts';
-import type { Refusal } from './refusals.ts';
+import type { RejectedObject } from './refusals.ts';
 import { resumeCronJob, resumeJob } from './resume.ts';
-import type { Step } from './steps.ts';
+import type { BackupChange } from './steps.ts';
 import { stopOutdatedRetention } from './unapplied.ts';
 
 const SUSPEND = { metadata: { annotations: { [SUSPENDED_BY_OPERATOR]: 'true' } }, spec: { suspend: true } };
@@ -24,7 +24,7 @@ export async function actOnBackups(
     rehearsalSteps,
     copySteps,
   }: Pick<BackupPlan, 'backupSteps' | 'rehearsalSteps' | 'copySteps'>,
-): Promise<Refusal[]> {
+): Promise<RejectedObject[]> {
   return [
     ...(await performAll(ctx, backupSteps, 'BackupReady')),
     ...(await performAll(ctx, rehearsalSteps, 'BackupRestorable')),
@@ -34,10 +34,10 @@ export async function actOnBackups(
 
 async function performAll(
   ctx: ClusterContext,
-  steps: readonly Step[],
-  type: Refusal['type'],
-): Promise<Refusal[]> {
-  const refused: Refusal[] = [];
+  steps: readonly BackupChange[],
+  type: RejectedObject['type'],
+): Promise<RejectedObject[]> {
+  const refused: RejectedObject[] = [];
   for (const step of steps) {
     try {
       await perform(ctx, step);
@@ -57,11 +57,13 @@ const ON_CRON_JOB = {
   suspendRehearsalCronJob,
 } as const;
 
-function isOnCronJob(step: Step): step is Extract<Step, { action: keyof typeof ON_CRON_JOB }> {
+function isOnCronJob(
+  step: BackupChange,
+): step is Extract<BackupChange, { action: keyof typeof ON_CRON_JOB }> {
   return step.action in ON_CRON_JOB;
 }
 
-async function perform(ctx: ClusterContext, step: Step): Promise<unknown> {
+async function perform(ctx: ClusterContext, step: BackupChange): Promise<unknown> {
   const { operator, signal } = ctx;
   const { client } = operator;
   if ('pod' in step) return performOnPod(ctx, step);
@@ -86,7 +88,7 @@ async function perform(ctx: ClusterContext, step: Step): Promise<unknown> {
 
 function performOnPod(
   ctx: ClusterContext,
-  { action, pod }: Extract<Step, { pod: unknown }>,
+  { action, pod }: Extract<BackupChange, { pod: unknown }>,
 ): Promise<unknown> {
   if (action === 'permitPod') return permitPod(ctx, pod);
   return ctx.operator.client.delete(
@@ -112,7 +114,7 @@ async function handOverJob({ operator, signal }: ClusterContext, { metadata }: S
 /** The CronJob is read now, since this reconcile may have just changed its template. */
 async function startRun(
   ctx: ClusterContext,
-  { from, name }: Extract<Step, { action: 'startRun' }>,
+  { from, name }: Extract<BackupChange, { action: 'startRun' }>,
 ): Promise<void> {
   const { operator, names, signal } = ctx;
   const cronJob = await operator.client.get(

@@ -6,7 +6,7 @@ import { isOwnedBy, type KubeManifest } from '../../../kube/object.ts';
 import type { CopyStatus } from '../../../health/copies.ts';
 import { causeFields, type BackupStatus } from '../../../health/history.ts';
 import { terminatedOf, type Cause } from '../../../health/job-failure.ts';
-import { problemOf, type Outcome } from '../../../health/job-outcome.ts';
+import { problemOf, type JobOutcome } from '../../../health/job-outcome.ts';
 import { targetUrl } from '../../../health/target.ts';
 import { awaitsPermit } from '../../../model/permit.ts';
 import { isBeingRestored } from '../../../model/restores.ts';
@@ -16,18 +16,18 @@ import { isCounted, type Run } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { copyObstacle, copyState, EXECUTOR_TOO_OLD, type CopyHistory } from './copy-state.ts';
-import type { History } from './history.ts';
+import type { BackupStatusUpdate } from './history.ts';
 import { executorInput } from './objects.ts';
 import type { ObservedCopy } from './observe-copies.ts';
 import type { ObservedBackups } from './observe.ts';
 import { retryDelay } from './retry.ts';
-import { cleanUpSteps, type Step } from './steps.ts';
+import { cleanUpSteps, type BackupChange } from './steps.ts';
 
 /** Annotation of a copy's Job: the newest backup of the first store when it was created. */
 const UP_TO = 'openbao.org/copies-up-to';
 
 /** Milliseconds after which a copy runs without a new backup, to replace what it has lost. */
-const RECHECK = 24 * 3_600_000;
+const RECHECK_MS = 24 * 3_600_000;
 
 const upToOf = ({ metadata }: Pick<KubeManifest<Job>, 'metadata'>): string | undefined =>
   metadata.annotations?.[UP_TO];
@@ -36,7 +36,11 @@ const newestIn = ({ lastSuccess, recent }: BackupStatus): string | undefined =>
   (lastSuccess ?? recent?.[0])?.key;
 
 /** The history plus all runs of copies that have ended since the status was written. */
-export function addCopies(ctx: ReadContext, observed: ObservedBackups, { status, events }: History): History {
+export function addCopies(
+  ctx: ReadContext,
+  observed: ObservedBackups,
+  { status, events }: BackupStatusUpdate,
+): BackupStatusUpdate {
   const { wanted } = observed.copies;
   const updates = wanted.map((copy) => updateCopy(ctx, observed, copy, newestIn(status)));
   const ended = wanted.flatMap(({ run }) => run?.outcome?.uid ?? []);
@@ -74,7 +78,7 @@ function updateCopy(
   };
 }
 
-function uncountedOutcome(ctx: ReadContext, run: Run | undefined, target: string): Outcome | undefined {
+function uncountedOutcome(ctx: ReadContext, run: Run | undefined, target: string): JobOutcome | undefined {
   const { outcome } = run ?? {};
   return outcome?.target === target && !isCounted(ctx, outcome) ? outcome : undefined;
 }
@@ -86,7 +90,7 @@ function storedHistory({ cluster }: ReadContext, { spec }: ObservedCopy): CopyHi
   return stored ?? { name, target };
 }
 
-function afterRun(before: CopyHistory, run: Run, outcome: Outcome): CopyHistory {
+function afterRun(before: CopyHistory, run: Run, outcome: JobOutcome): CopyHistory {
   const failure = failureOf(run, outcome);
   const upTo = upToOf(run.job);
   const isComplete = failure === undefined && !isLacking(outcome.report ?? {}, upTo);
@@ -127,7 +131,7 @@ function contentsIn({ copy, held, keptLosses }: ReportedResult): Partial<CopyHis
 }
 
 /** An executor exits with the code of `config`, and without a report, only for an unknown command or flag. */
-function failureOf({ pod }: Run, outcome: Outcome): Cause | undefined {
+function failureOf({ pod }: Run, outcome: JobOutcome): Cause | undefined {
   if (outcome.report !== undefined || terminatedOf(pod)?.exitCode !== FAILURES.config.exit)
     return problemOf(outcome);
   return {
@@ -138,12 +142,16 @@ function failureOf({ pod }: Run, outcome: Outcome): Cause | undefined {
 }
 
 /** Decides which Jobs of copies to start and to end. Nothing else ever waits for them. */
-export function planCopies(ctx: ReadContext, observed: ObservedBackups, status: BackupStatus): Step[] {
+export function planCopies(
+  ctx: ReadContext,
+  observed: ObservedBackups,
+  status: BackupStatus,
+): BackupChange[] {
   const { wanted, removed } = observed.copies;
   const newest = newestIn(status);
   // A run may delete the backup that is being restored, and the record of the restore is still to come.
   const mayStart = newest !== undefined && !isBeingRestored(ctx.operator, ctx.names);
-  const starts = (mayStart ? wanted : []).flatMap((copy, at): Step[] => {
+  const starts = (mayStart ? wanted : []).flatMap((copy, at): BackupChange[] => {
     if (copyObstacle(ctx, observed, copy) !== undefined) return [];
     const job = wantedJob(ctx, observed, copy, newest ?? '');
     return isDue(ctx, copy.run, job, status.copies?.[at])
@@ -162,7 +170,7 @@ export function planCopies(ctx: ReadContext, observed: ObservedBackups, status: 
 }
 
 /** The retention of a copy deletes, so only the pods of the cluster's own Job may run. */
-function permitSteps({ cluster }: ReadContext, run: Run | undefined): Step[] {
+function permitSteps({ cluster }: ReadContext, run: Run | undefined): BackupChange[] {
   if (run?.pod === undefined || !awaitsPermit(run.pod) || !isOwnedBy(cluster, run.job)) return [];
   return [{ action: 'permitPod', pod: run.pod }];
 }
@@ -198,6 +206,6 @@ function isDue(
 }
 
 function intervalAfter({ lastFailure, consecutiveFailures = 1 }: Partial<CopyStatus> = {}): number {
-  if (lastFailure === undefined || lastFailure.code === EXECUTOR_TOO_OLD) return RECHECK;
+  if (lastFailure === undefined || lastFailure.code === EXECUTOR_TOO_OLD) return RECHECK_MS;
   return retryDelay(consecutiveFailures);
 }

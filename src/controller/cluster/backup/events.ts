@@ -5,8 +5,8 @@ import { nameOf } from '../../../archive/backup-names.ts';
 import { sentence } from '../../../base/failure.ts';
 import { MAX_NOTE_BYTES, type EventDetails } from '../../../kube/events.ts';
 import type { BackupStatus } from '../../../health/history.ts';
-import type { Assessment } from '../../../health/intact.ts';
-import { problemOf, type Outcome } from '../../../health/job-outcome.ts';
+import type { BucketAssessment } from '../../../health/intact.ts';
+import { problemOf, type JobOutcome } from '../../../health/job-outcome.ts';
 import type { ClusterNames } from '../../../model/names.ts';
 import type { ReadContext } from '../../model/context.ts';
 
@@ -15,7 +15,11 @@ const action = 'Backup';
 type Names = Pick<ClusterNames, 'namespace' | 'cluster'>;
 
 /** The events for a backup run that has ended, given the status that includes it. */
-export function runEvents(outcome: Outcome, { retentionHeld }: BackupStatus, names: Names): EventDetails[] {
+export function runEvents(
+  outcome: JobOutcome,
+  { retentionHeld }: BackupStatus,
+  names: Names,
+): EventDetails[] {
   const { job, report } = outcome;
   const failure = problemOf(outcome);
   const { key = '' } = report?.backup ?? {};
@@ -56,7 +60,10 @@ function heldNote(
 }
 
 /** The events for backups that are gone although retention did not delete them, and for overwritten ones. */
-export function lossEvents(before: BackupStatus, { vanished, overwritten }: Assessment): EventDetails[] {
+export function lossEvents(
+  before: BackupStatus,
+  { vanished, overwritten }: BucketAssessment,
+): EventDetails[] {
   const { count = vanished, target = 'the bucket' } = before;
   const events: EventDetails[] = [];
   if (vanished > 0) {

@@ -11,8 +11,8 @@ import {
   type BackupStatus,
 } from '../../../health/history.ts';
 import { withoutAcceptedHolds } from '../../../health/earlier-targets.ts';
-import { assessLoss, type Sighting } from '../../../health/intact.ts';
-import type { Outcome } from '../../../health/job-outcome.ts';
+import { assessLoss, type BucketSighting } from '../../../health/intact.ts';
+import type { JobOutcome } from '../../../health/job-outcome.ts';
 import { afterListing, foundNoBackup, vanishedInListing, vanishedInRun } from '../../../health/losses.ts';
 import { timesOf } from '../../../health/schedule.ts';
 import { targetUrl } from '../../../health/target.ts';
@@ -26,18 +26,18 @@ import type { ObservedBackups } from './observe.ts';
 import { rulesFields } from './old-executor.ts';
 
 /** The next `status.backup`, and the events to record once it is stored. */
-export interface History {
+export interface BackupStatusUpdate {
   readonly status: BackupStatus;
   readonly events: readonly EventDetails[];
 }
 
 /** The stored history plus all backups and listings that have ended since it was written. */
-export function updateHistory(ctx: ReadContext, observed: ObservedBackups): History {
+export function updateHistory(ctx: ReadContext, observed: ObservedBackups): BackupStatusUpdate {
   const { status: stored = {}, metadata } = ctx.cluster;
   const target = targetUrl(observed.spec.target);
   const before = statusFor(stored.backup ?? {}, target);
   const [listings, backups] = [outcomesOf(observed.inventories), outcomesOf(observed.backups)];
-  let history: History = { status: before, events: [] };
+  let history: BackupStatusUpdate = { status: before, events: [] };
   // Backups come first: a listing that overlaps one is out of date, and any other listing is newer.
   for (const outcome of uncountedOutcomes(before, backups))
     history = addBackup(ctx, history, outcome, observed);
@@ -62,26 +62,29 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Hist
 /** The history with a new status, and with the backups that are gone or changed although retention did not do it. */
 export function withLoss(
   { operator }: ReadContext,
-  { status: before, events }: History,
+  { status: before, events }: BackupStatusUpdate,
   after: BackupStatus,
-  seen: Partial<Sighting> = {},
-): History {
+  seen: Partial<BucketSighting> = {},
+): BackupStatusUpdate {
   const loss = assessLoss(before, { missing: vanishedInListing(before, after), ...seen }, operator.now());
   return { status: { ...after, ...loss.fields }, events: [...events, ...lossEvents(before, loss)] };
 }
 
 /** What a Job has found, unless it used an earlier target. */
-function sightingOf({ report, target, ended }: Outcome, spec: ObservedBackups['spec']): Partial<Sighting> {
+function sightingOf(
+  { report, target, ended }: JobOutcome,
+  spec: ObservedBackups['spec'],
+): Partial<BucketSighting> {
   const inventory = target === targetUrl(spec.target) ? report?.inventory : undefined;
   return { inventory, ended, hasRetention: hasLimit(parseLimits(spec.retention)) };
 }
 
 function addBackup(
   ctx: ReadContext,
-  before: History,
-  outcome: Outcome,
+  before: BackupStatusUpdate,
+  outcome: JobOutcome,
   { spec, backups }: ObservedBackups,
-): History {
+): BackupStatusUpdate {
   const after = {
     ...afterRun(before.status, outcome, targetUrl(spec.target)),
     ...rulesFields(outcome, spec.retention),
@@ -100,10 +103,10 @@ function addBackup(
 
 function addListing(
   ctx: ReadContext,
-  before: History,
-  outcome: Outcome,
+  before: BackupStatusUpdate,
+  outcome: JobOutcome,
   { spec, backups, inventories }: ObservedBackups,
-): History {
+): BackupStatusUpdate {
   const [target, origin] = [targetUrl(spec.target), ctx.cluster.metadata.uid];
   const isAtServer = failedAtServer(outcome);
   // A check that failed at the server may still have listed the bucket.

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { findCondition, type Condition, type Finding } from '../../../api/condition.ts';
-import type { Outcome } from '../../../health/job-outcome.ts';
+import type { JobOutcome } from '../../../health/job-outcome.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { KubeManifest } from '../../../kube/object.ts';
 import { uncountedOutcomes, type BackupStatus } from '../../../health/history.ts';
@@ -18,20 +18,20 @@ import { failedAtServer, loginIn, type TriedLogin } from './login.ts';
 import { executorInput } from './objects.ts';
 import type { ObservedBackups } from './observe.ts';
 import { isTriedByJob, loginAfterRestore, restoredTime } from './restored-login.ts';
-import type { Step } from './steps.ts';
+import type { BackupChange } from './steps.ts';
 
 /** Milliseconds after which a login that OpenBao has refused is tried again. */
-const LOGIN_RETRY_INTERVAL = 30_000;
+const LOGIN_RETRY_INTERVAL_MS = 30_000;
 
 /** Seconds for which a finished inventory Job stays, at least and at most. One that failed is repeated only after that. */
 const [INVENTORY_TTL, MAX_TTL] = [300, 3_600];
 
 /** Milliseconds over which the listings after a start of the operator are spread, so that their pods do not all start at once. */
-const START_SPREAD = 3 * 60_000;
+const START_SPREAD_MS = 3 * 60_000;
 
 interface InventoryPlan {
   readonly triedLogin: TriedLogin | undefined;
-  readonly steps: readonly Step[];
+  readonly steps: readonly BackupChange[];
 }
 
 /**
@@ -83,7 +83,7 @@ export function untilListingAfterStart(
 ): number {
   const started = operator.started.getTime();
   if (listedTime === undefined || Date.parse(listedTime) >= started) return Infinity;
-  return started + (crc32(cluster.metadata.uid) % START_SPREAD) - operator.now().getTime();
+  return started + (crc32(cluster.metadata.uid) % START_SPREAD_MS) - operator.now().getTime();
 }
 
 /** The Job that notices deleted backups between runs, if it is due. It neither logs in nor writes. */
@@ -136,7 +136,7 @@ function retryInterval({ operator, cluster }: ReadContext): number {
   const { lastTransitionTime = '' } =
     cluster.status?.conditions?.find(({ type, status }) => type === BACKUP_LOGIN && status === 'False') ?? {};
   const isOld = operator.now().getTime() - Date.parse(lastTransitionTime) > 3_600_000;
-  return isOld ? INVENTORY_TTL * 1_000 : LOGIN_RETRY_INTERVAL;
+  return isOld ? INVENTORY_TTL * 1_000 : LOGIN_RETRY_INTERVAL_MS;
 }
 
 /** @param command `check` also tries the login */
@@ -223,7 +223,7 @@ function attemptsIn(
   { cluster }: ReadContext,
   { backups, inventories }: ObservedBackups,
   check: KubeManifest<Job>,
-): Record<'checks' | 'uncounted', Outcome[]> {
+): Record<'checks' | 'uncounted', JobOutcome[]> {
   const checks = outcomesOf(inventories.filter((run) => hasSameDigest(run.job, check)));
   // A pre-restore backup may have had the token of its restore.
   const logins = outcomesOf(backups).filter(

@@ -9,14 +9,14 @@ import { shownSpecOf } from '../../../model/shown-spec.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { BackupStatus } from '../../../health/history.ts';
 import type { Cause } from '../../../health/job-failure.ts';
-import type { Outcome } from '../../../health/job-outcome.ts';
+import type { JobOutcome } from '../../../health/job-outcome.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
 
 /** Codes of failures at the server. */
 const AT_SERVER = /^(server-.*|login-refused|no-leader|yielded)$/;
 
 /** Whether a run of `check` failed at the server, not at the store. */
-export function failedAtServer({ failure, report }: Outcome): boolean {
+export function failedAtServer({ failure, report }: JobOutcome): boolean {
   if (failure === undefined) return false;
   if (report?.failedAt !== undefined) return report.failedAt === 'server';
   // Older executors do not report the side. `config` may be about either, unless the server's storage has no snapshots.
@@ -25,7 +25,7 @@ export function failedAtServer({ failure, report }: Outcome): boolean {
 }
 
 /** When the token of backups expires, if a run shows that. A pre-restore backup may have had the token of its restore. */
-export function tokenFields({ report }: Outcome): BackupStatus {
+export function tokenFields({ report }: JobOutcome): BackupStatus {
   return report?.backup === undefined || report.backup.kind === 'pre-restore'
     ? {}
     : { tokenEnd: report.tokenEnd };
@@ -39,7 +39,7 @@ export interface TriedLogin {
 }
 
 /** What a run shows about the login of backups; undefined if it did not get that far. */
-export function loginIn(ctx: ReadContext, given: BackupSpec, outcome: Outcome): TriedLogin | undefined {
+export function loginIn(ctx: ReadContext, given: BackupSpec, outcome: JobOutcome): TriedLogin | undefined {
   const backup = { ...given, certAuthRole: ctx.spec.external?.certAuthRole };
   const { failure, report, succeeded } = outcome;
   if (failure !== undefined && failedAtServer(outcome)) return failedLogin(ctx, backup, failure);

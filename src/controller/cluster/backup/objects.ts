@@ -10,7 +10,7 @@ import type { ExecutorInput } from '../../manifests/executor-pod.ts';
 import { rehearsalAccount, rehearsalCronJob } from '../../manifests/rehearsal-cron-job.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { imageOf, wantedImage } from '../../model/settings.ts';
-import type { Refusal } from './refusals.ts';
+import type { RejectedObject } from './refusals.ts';
 
 /** The input for the executor's pods in a cluster. */
 export function executorInput(
@@ -51,7 +51,7 @@ export function backupInForce(ctx: ReadContext, backup: BackupSpec): BackupSpec 
 
 /** An object of backups or rehearsals, with the condition that reports its refusal. */
 export interface BackupObject extends Desired {
-  readonly condition: Refusal['type'];
+  readonly condition: RejectedObject['type'];
 }
 
 /** The ServiceAccounts and CronJobs of backups and rehearsals; none without `spec.backup`. */

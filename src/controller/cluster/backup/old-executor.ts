@@ -1,7 +1,7 @@
 import type { Finding } from '../../../api/condition.ts';
 import { hasRules, type RetentionSpec } from '../../../api/retention.ts';
 import type { BackupStatus } from '../../../health/history.ts';
-import type { Outcome } from '../../../health/job-outcome.ts';
+import type { JobOutcome } from '../../../health/job-outcome.ts';
 import { hasLimit, parseLimits } from '../../../history/retention-limits.ts';
 
 /** Whether an earlier executor is given no limit, and so keeps backups that should be deleted. */
@@ -10,7 +10,7 @@ function needsRules(retention: RetentionSpec): boolean {
 }
 
 /** Whether a run has ignored `retention`. Its report decides, since different executors have had the same version. */
-export function rulesFields({ report }: Outcome, retention: RetentionSpec = {}): BackupStatus {
+export function rulesFields({ report }: JobOutcome, retention: RetentionSpec = {}): BackupStatus {
   if (report?.backup === undefined) return {};
   return { executorTooOld: (needsRules(retention) && report.backup.knowsRules !== true) || undefined };
 }

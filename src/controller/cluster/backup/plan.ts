@@ -2,16 +2,16 @@ import type { SealKeys } from '../../../seal-keys/keys.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { appliesObjects, type Mode } from '../mode.ts';
 import { addCopies, planCopies } from './copies.ts';
-import { updateHistory, type History } from './history.ts';
+import { updateHistory, type BackupStatusUpdate } from './history.ts';
 import { planInventory } from './inventory.ts';
 import type { TriedLogin } from './login.ts';
 import type { ObservedBackups } from './observe.ts';
 import { addRehearsals, planRehearsals } from './rehearsals.ts';
 import { handOverSteps, outdatedSteps, outlivedSteps } from './stale-jobs.ts';
-import { cleanUpSteps, resumeSteps, type Step } from './steps.ts';
+import { cleanUpSteps, resumeSteps, type BackupChange } from './steps.ts';
 
 /** What the plan for backups needs to know about the cluster. */
-export interface BackupFacts {
+export interface BackupPlanInput {
   readonly mode: Mode;
   /** Whether backups have to wait, because members change or a restore is pending. */
   readonly backupsSuspended: boolean;
@@ -21,20 +21,20 @@ export interface BackupFacts {
 }
 
 /** The next `status.backup` with its events, and the changes to make. */
-export interface BackupPlan extends History {
+export interface BackupPlan extends BackupStatusUpdate {
   /** The result of the last Job that tried the login; undefined while the operator's own check counts. */
   readonly triedLogin: TriedLogin | undefined;
   /** When a backup that was missed is made, in milliseconds since 1970. */
   readonly retryAt?: number | undefined;
   /** Whether the operator makes a first backup ahead of the schedule. */
   readonly isFirstOwed?: boolean;
-  readonly backupSteps: readonly Step[];
-  readonly rehearsalSteps: readonly Step[];
-  readonly copySteps: readonly Step[];
+  readonly backupSteps: readonly BackupChange[];
+  readonly rehearsalSteps: readonly BackupChange[];
+  readonly copySteps: readonly BackupChange[];
 }
 
 /** Counts the runs that have ended, and decides which Jobs to resume, end and start. */
-export function planBackups(ctx: ReadContext, observed: ObservedBackups, facts: BackupFacts): BackupPlan {
+export function planBackups(ctx: ReadContext, observed: ObservedBackups, facts: BackupPlanInput): BackupPlan {
   const { mode, backupsSuspended, isClosed, sealKeys } = facts;
   const history = addCopies(
     ctx,
@@ -43,7 +43,7 @@ export function planBackups(ctx: ReadContext, observed: ObservedBackups, facts: 
   );
   const inventory = planInventory(ctx, observed, history.status);
   // The CronJob may have been suspended for a change that does not continue in this mode.
-  const resumeCronJob: Step[] = appliesObjects(mode) ? [] : [{ action: 'resumeBackupCronJob' }];
+  const resumeCronJob: BackupChange[] = appliesObjects(mode) ? [] : [{ action: 'resumeBackupCronJob' }];
   return {
     ...history,
     triedLogin: inventory.triedLogin,

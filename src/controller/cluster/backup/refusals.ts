@@ -5,14 +5,14 @@ import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { retentionBlocks, retentionProblem } from '../../../api/retention.ts';
 
 /** Something that Kubernetes has rejected, which stops nothing else. */
-export interface Refusal {
+export interface RejectedObject {
   /** The condition that it is reported in. */
   readonly type: 'BackupReady' | 'BackupRestorable' | 'BackupCopied';
   readonly failure: Failure;
 }
 
 /** A finding for the first object of backups, and the first of rehearsals, that Kubernetes has rejected, if there is one. */
-export function refusedFindings(refused: readonly Refusal[]): Finding[] {
+export function refusedFindings(refused: readonly RejectedObject[]): Finding[] {
   const first = refused.filter(({ type }, index) => refused.findIndex((one) => one.type === type) === index);
   return first.map(({ type, failure }): Finding => {
     const fields = isRefusal(failure, 'Invalid') ? failure.fields : [];

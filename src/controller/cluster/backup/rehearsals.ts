@@ -2,9 +2,9 @@ import { sentence } from '../../../base/failure.ts';
 import type { EventDetails } from '../../../kube/events.ts';
 import { latestAuditOf } from '../../../health/backup-audit.ts';
 import { hasBackup, uncountedOutcomes, type BackupStatus } from '../../../health/history.ts';
-import type { Outcome } from '../../../health/job-outcome.ts';
+import type { JobOutcome } from '../../../health/job-outcome.ts';
 import { afterFindings } from '../../../health/losses.ts';
-import { afterRehearsal, summaryOf, type RehearsalStatus } from '../../../health/rehearsals.ts';
+import { afterRehearsal, rehearsalInWords, type RehearsalStatus } from '../../../health/rehearsals.ts';
 import { timesOf } from '../../../health/schedule.ts';
 import { digestOf, type SealKeys } from '../../../seal-keys/keys.ts';
 import {
@@ -17,19 +17,19 @@ import {
 } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { Mode } from '../mode.ts';
-import { withLoss, type History } from './history.ts';
+import { withLoss, type BackupStatusUpdate } from './history.ts';
 import { scheduleInForce } from './objects.ts';
 import type { ObservedBackups } from './observe.ts';
 import { outdatedSteps, outlivedSteps } from './stale-jobs.ts';
-import { cleanUpSteps, isSuspendedByOperator, resumeSteps, type Step } from './steps.ts';
+import { cleanUpSteps, isSuspendedByOperator, resumeSteps, type BackupChange } from './steps.ts';
 
 /** The history plus all rehearsals that have ended since the status was written. */
 export function addRehearsals(
   ctx: ReadContext,
   observed: ObservedBackups,
-  before: History,
+  before: BackupStatusUpdate,
   sealKeys: SealKeys,
-): History {
+): BackupStatusUpdate {
   const { spec, backups, rehearsals } = observed;
   if (spec.rehearsal === undefined)
     return { ...before, status: { ...before.status, rehearsal: undefined, audit: undefined } };
@@ -72,7 +72,7 @@ function withTimes(
   return { ...rest, ...timesOf(schedule, { nextRun, dueSince, lastSuccess }, ctx.operator.now()) };
 }
 
-function eventOf({ job }: Outcome, status: RehearsalStatus): EventDetails {
+function eventOf({ job }: JobOutcome, status: RehearsalStatus): EventDetails {
   const { lastFailure: failure } = status;
   const action = 'Rehearse';
   return failure === undefined
@@ -80,7 +80,7 @@ function eventOf({ job }: Outcome, status: RehearsalStatus): EventDetails {
         type: 'Normal',
         reason: 'RehearsalSucceeded',
         action,
-        note: `${job}: ${summaryOf(status) || 'completed'}`,
+        note: `${job}: ${rehearsalInWords(status) || 'completed'}`,
       }
     : { type: 'Warning', reason: 'RehearsalFailed', action, note: `${job}: ${sentence(failure)}` };
 }
@@ -91,9 +91,9 @@ export function planRehearsals(
   observed: ObservedBackups,
   status: BackupStatus,
   mode: Mode,
-): Step[] {
+): BackupChange[] {
   if (observed.spec.rehearsal === undefined) return [];
-  const steps: Step[] = [
+  const steps: BackupChange[] = [
     ...cleanUpSteps(ctx, observed.rehearsals),
     ...outdatedSteps(ctx, 'rehearsal', observed.rehearsals),
     ...outlivedSteps(
@@ -118,9 +118,9 @@ export function planRehearsals(
  * Lets one rehearsal run at a time, and none while a backup has no room beside it. One that runs is stopped only for a backup. An
  * anti-affinity would need no operator, but platforms such as GKE Autopilot refuse pods that require one.
  */
-function turnSteps({ operator }: ReadContext, observed: ObservedBackups): Step[] {
+function turnSteps({ operator }: ReadContext, observed: ObservedBackups): BackupChange[] {
   const { backups, rehearsals } = observed;
-  const suspend = ({ job }: Run): Step => ({ action: 'suspendJob', job });
+  const suspend = ({ job }: Run): BackupChange => ({ action: 'suspendJob', job });
   const active = rehearsals.filter(isActive);
   if (backups.some((run) => waitsForRoom(run, operator.now()))) return active.map(suspend);
   const next = nextRehearsal(observed);
@@ -158,7 +158,7 @@ function dueBackup(
 }
 
 /** Milliseconds for which a rehearsal may yield to a backup that cannot start, before that is reported. */
-const YIELD_GRACE = 2 * 60_000;
+const YIELD_GRACE_MS = 2 * 60_000;
 
 /** Why a rehearsal has not started, or does not resume. */
 export function stuckRehearsal(
@@ -170,7 +170,7 @@ export function stuckRehearsal(
     ({ job, outcome }) => outcome === undefined && job.spec?.suspend === true,
   );
   const isLong = backups.some(
-    (run) => isActive(run) && now.getTime() - Date.parse(run.job.status?.startTime ?? '') > YIELD_GRACE,
+    (run) => isActive(run) && now.getTime() - Date.parse(run.job.status?.startTime ?? '') > YIELD_GRACE_MS,
   );
   if (suspended === undefined || stuck.backup === undefined || !isLong) return undefined;
   return `Job ${suspended.job.metadata.name} is suspended to make room for a backup. ${stuck.backup}`;

@@ -16,18 +16,18 @@ import { healthFinding, readyFinding, unwantedFindings, type Readiness } from '.
 import type { CheckedLogin } from '../../openbao/backup-login.ts';
 import { copiedFindings } from './copy-state.ts';
 import { ageEvents } from './events.ts';
-import type { History } from './history.ts';
+import type { BackupStatusUpdate } from './history.ts';
 import { untilListingAfterStart } from './inventory.ts';
 import type { TriedLogin } from './login.ts';
 import type { ObservedBackups } from './observe.ts';
 import { oldExecutorFinding } from './old-executor.ts';
 import type { BackupPlan } from './plan.ts';
-import { refusedFindings, refusedRetentionFinding, type Refusal } from './refusals.ts';
+import { refusedFindings, refusedRetentionFinding, type RejectedObject } from './refusals.ts';
 import { stuckRehearsal } from './rehearsals.ts';
 import { isTriedByJob, restoredTime } from './restored-login.ts';
 
 /** The part of a cluster's report that is about backups and rehearsals. */
-export interface BackupReport extends Pick<History, 'events'> {
+export interface BackupReport extends Pick<BackupStatusUpdate, 'events'> {
   /** Undefined leaves the stored one unchanged. */
   readonly status: BackupStatus | undefined;
   readonly findings: readonly Finding[];
@@ -71,7 +71,7 @@ interface Surroundings {
   readonly checkedLogin: Finding<'BackupLogin'> | undefined;
   /** The same, if this reconcile has made the check. */
   readonly justChecked?: CheckedLogin | undefined;
-  readonly refused: readonly Refusal[];
+  readonly refused: readonly RejectedObject[];
 }
 
 /** The status, conditions and events of backups and rehearsals. They are the same in every mode. */
@@ -175,7 +175,7 @@ function needsPolling(
   { backups, inventories, rehearsals }: ObservedBackups,
   ready: Finding<'BackupReady'>,
   { copies = [] }: BackupStatus,
-  refused: readonly Refusal[],
+  refused: readonly RejectedObject[],
 ): boolean {
   // A copy is retried after a time, and its Secret is not watched.
   const isCopyPending = copies.some(({ reason, dueSince }) => isFailing(reason) || dueSince !== undefined);

@@ -31,7 +31,7 @@ export async function resumeJob(ctx: ClusterContext, job: Stored<Job>): Promise<
 }
 
 /** Milliseconds that this may take at shutdown. Kubernetes allows 30 s for everything. */
-const TIME_LIMIT = 10_000;
+const TIME_LIMIT_MS = 10_000;
 /** Clusters that are resumed at the same time. */
 const WORKERS = 10;
 
@@ -41,7 +41,7 @@ const WORKERS = 10;
  * @param lease aborted when another operator leads, which then decides
  */
 export async function resumeAll(operator: Operator, lease: AbortSignal): Promise<void> {
-  const signal = AbortSignal.any([lease, AbortSignal.timeout(TIME_LIMIT)]);
+  const signal = AbortSignal.any([lease, AbortSignal.timeout(TIME_LIMIT_MS)]);
   const clusters = operator.clusters.list().values();
   const work = async (): Promise<void> => {
     for (const cluster of clusters) {

@@ -1,14 +1,14 @@
 import type { BackupStatus } from '../../../health/history.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { ObservedBackups } from './observe.ts';
-import type { Step } from './steps.ts';
+import type { BackupChange } from './steps.ts';
 
 const MINUTE = 60_000;
 
 /** Milliseconds for which the CronJob has to start a run that is due. */
-const START = 2 * MINUTE;
+const START_MS = 2 * MINUTE;
 /** Milliseconds before the next scheduled run in which no other one starts: Kubernetes would let both run at once. */
-const MARGIN = 5 * MINUTE;
+const MARGIN_MS = 5 * MINUTE;
 
 /** Milliseconds before a Job is repeated that has failed so many times in a row: from a minute to an hour. */
 export function retryDelay(failures: number): number {
@@ -28,7 +28,7 @@ export function retryTime(
   const { dueSince, lastAttemptTime = '' } = status;
   if (dueSince === undefined) return isFirstOwed ? afterFailure(status) : undefined;
   const due = Date.parse(dueSince);
-  return Date.parse(lastAttemptTime) >= due ? afterFailure(status) : due + START;
+  return Date.parse(lastAttemptTime) >= due ? afterFailure(status) : due + START_MS;
 }
 
 function afterFailure({ consecutiveFailures = 0, lastFailure }: BackupStatus): number | undefined {
@@ -43,9 +43,9 @@ export function retrySteps(
   { operator, names }: ReadContext,
   { nextRun = '' }: BackupStatus,
   time: number,
-): Step[] {
+): BackupChange[] {
   const now = operator.now().getTime();
-  if (now < time || !(Date.parse(nextRun) - now > MARGIN)) return [];
+  if (now < time || !(Date.parse(nextRun) - now > MARGIN_MS)) return [];
   // Named like the CronJob's own runs, so that executors of all releases store and report it as scheduled.
   return [{ action: 'startRun', from: 'backup', name: `${names.backup}-${Math.floor(time / MINUTE)}` }];
 }

@@ -14,7 +14,7 @@ export interface NamedSource {
 }
 
 /** Clears the login of backups. */
-export const NO_LOGIN = {
+export const CLEARED_LOGIN = {
   authPath: undefined,
   jwtAuthRole: undefined,
   tokenSecretRef: undefined,
@@ -43,7 +43,7 @@ export function sourceInput(ctx: ReadContext, named: NamedSource): ExecutorInput
   }
   const usual: BackupSpec = spec.backup ?? backupSchema.parse({ jwtAuthRole: 'none', target });
   return {
-    ...executorInput(ctx, { ...usual, target, ...NO_LOGIN }),
+    ...executorInput(ctx, { ...usual, target, ...CLEARED_LOGIN }),
     // The account of backups has the identity that opens the bucket. It exists only with them.
     ...(spec.backup === undefined && { account: 'default' }),
   };

@@ -4,23 +4,27 @@ import { digestOf } from '../../../seal-keys/keys.ts';
 import { isCounted, isStuck, type Run } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { hasSameDigest } from '../../model/job-digest.ts';
-import type { Step } from './steps.ts';
+import type { BackupChange } from './steps.ts';
 
 /** Milliseconds for which a failed Job stays in any case, for its log. */
-const KEPT = 60 * 60_000;
+const KEPT_MS = 60 * 60_000;
 
 /**
  * Replaces runs that cannot start, once their CronJob has another template: that may be the fix. They would block later runs until their
  * deadline.
  */
-export function outdatedSteps(ctx: ReadContext, from: 'backup' | 'rehearsal', runs: readonly Run[]): Step[] {
+export function outdatedSteps(
+  ctx: ReadContext,
+  from: 'backup' | 'rehearsal',
+  runs: readonly Run[],
+): BackupChange[] {
   const { operator, names } = ctx;
   const cronJob = operator.cronJobs.get(`${names.namespace}/${names[from]}`);
   if (cronJob === undefined) return [];
   return runs
     .filter((run) => isOfCronJob(run) && isStuck(run, operator.now()))
     .filter(({ job }) => !hasSameDigest(job, cronJob.spec.jobTemplate))
-    .flatMap(({ job }): Step[] => {
+    .flatMap(({ job }): BackupChange[] => {
       const remove = { action: 'deleteJob', job } as const;
       // A scheduled backup is still due, and so is retried.
       if (from === 'backup' && /-backup-\d{8,}$/.test(job.metadata.name)) return [remove];
@@ -33,8 +37,8 @@ export function outdatedSteps(ctx: ReadContext, from: 'backup' | 'rehearsal', ru
  * Deletes failed Jobs that a later run has made up for. Kubernetes keeps the last three forever, and alerts on failed Jobs would never end.
  * @param lastSuccess the time of that run
  */
-export function outlivedSteps(ctx: ReadContext, runs: readonly Run[], lastSuccess = ''): Step[] {
-  const limit = Math.min(Date.parse(lastSuccess), ctx.operator.now().getTime() - KEPT);
+export function outlivedSteps(ctx: ReadContext, runs: readonly Run[], lastSuccess = ''): BackupChange[] {
+  const limit = Math.min(Date.parse(lastSuccess), ctx.operator.now().getTime() - KEPT_MS);
   return runs
     .filter(isOfCronJob)
     .filter(
@@ -45,7 +49,7 @@ export function outlivedSteps(ctx: ReadContext, runs: readonly Run[], lastSucces
 }
 
 /** Makes its CronJob the controller of each Job that has ended, so that the limits of its history apply. See {@link jobFromCronJob}. */
-export function handOverSteps(runs: readonly Run[]): Step[] {
+export function handOverSteps(runs: readonly Run[]): BackupChange[] {
   return runs
     .filter(isOfCronJob)
     .filter(({ job }) => !job.metadata.ownerReferences?.some(({ controller }) => controller))

@@ -6,7 +6,7 @@ import type { Run } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 
 /** One change that a plan for backups or rehearsals requests. `act.ts` performs it. */
-export type Step =
+export type BackupChange =
   | { readonly action: 'resumeBackupCronJob' | 'suspendRehearsalCronJob' | 'stopRetention' }
   | { readonly action: 'resumeJob' | 'suspendJob' | 'handOverJob' | 'deleteJob'; readonly job: Stored<Job> }
   | { readonly action: 'endSidecars'; readonly run: Run }
@@ -24,7 +24,7 @@ export function isSuspendedByOperator({ metadata, spec }: Stored<Job>): boolean 
 }
 
 /** Resumes the Jobs that the operator has suspended. */
-export function resumeSteps(jobs: readonly Stored<Job>[]): Step[] {
+export function resumeSteps(jobs: readonly Stored<Job>[]): BackupChange[] {
   return jobs.filter(isSuspendedByOperator).map((job) => ({ action: 'resumeJob', job }));
 }
 
@@ -32,9 +32,9 @@ export function resumeSteps(jobs: readonly Stored<Job>[]): Step[] {
  * Ends runs that are over but still active for Kubernetes, and so block the next one: those in which only sidecars run, and those
  * on a lost node. The latter are deleted only once the stored status has their outcome.
  */
-export function cleanUpSteps({ operator, cluster }: ReadContext, runs: readonly Run[]): Step[] {
+export function cleanUpSteps({ operator, cluster }: ReadContext, runs: readonly Run[]): BackupChange[] {
   const counted = new Set(cluster.status?.backup?.countedJobs);
-  return runs.flatMap((run): Step[] => {
+  return runs.flatMap((run): BackupChange[] => {
     const { job, pod } = run;
     if (pod === undefined) return [];
     if (isLeftToSidecars(pod)) return [{ action: 'endSidecars', run }];

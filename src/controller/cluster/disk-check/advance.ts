@@ -20,10 +20,10 @@ import { hasData } from '../seal-key/secret.ts';
 import { askDisks, hasOwnData, type Asked } from './ask.ts';
 import { isOpen } from './closed-services.ts';
 import { isAhead, isOfOtherMembers, type ComparedBackup } from './compare.ts';
-import { lookForBackup, type Look } from './look.ts';
+import { lookForBackup, type BucketLookup } from './look.ts';
 
 /** Milliseconds that clients wait at most for the bucket, and that a verdict waits for members that do not respond. */
-const COMPARISON_TIMEOUT = 3 * 60_000;
+const COMPARISON_TIMEOUT_MS = 3 * 60_000;
 
 /**
  * Takes the comparison one step further. Call it before anything logs in. It writes only the Jobs that read the bucket.
@@ -88,7 +88,7 @@ async function compare(ctx: ClusterContext, asked: Asked): Promise<DiskCheck> {
 function withoutBackup(
   ctx: ReadContext,
   check: DiskCheck,
-  look: Extract<Look, { cause: string }>,
+  look: Extract<BucketLookup, { cause: string }>,
 ): DiskCheck {
   if (check.result === 'Pending' && look.is === 'running' && !isOverdue(ctx, check)) return check;
   // A search that is only repeated keeps the cause of the last one.
@@ -127,7 +127,7 @@ function hasAskedAll(ctx: ReadContext, { check, responses }: Asked, backup: Comp
 }
 
 function isOverdue({ operator }: ReadContext, { since = '' }: DiskCheck): boolean {
-  return operator.now().getTime() - Date.parse(since) > COMPARISON_TIMEOUT;
+  return operator.now().getTime() - Date.parse(since) > COMPARISON_TIMEOUT_MS;
 }
 
 /** Whether a person has decided: by the annotation, by a rescue, which names the backup before it asks, or by a restore. */

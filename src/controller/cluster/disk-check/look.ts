@@ -5,33 +5,33 @@ import { withoutStop } from '../../../base/failure.ts';
 import { problemOf } from '../../../health/job-outcome.ts';
 import { isRefusal } from '../../../kube/failure.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import { foundBy, isUnused, observeSearch, type Search } from '../init/search.ts';
-import { locationOf, sourceOf } from '../init/state.ts';
+import { foundBy, isUnused, observeSearch, type StoreSearch } from '../init/search.ts';
+import { searchedFolder, initSource } from '../init/state.ts';
 import { endSidecars, replaceJob } from '../write-jobs.ts';
 import type { ComparedBackup } from './compare.ts';
 
 /** Milliseconds after which a failed search is repeated. */
-const RETRY = 5 * 60_000;
+const RETRY_MS = 5 * 60_000;
 /** Milliseconds for which that goes on. Later, a search is repeated only when its Job has expired. */
-const RETRY_FOR = 24 * 3_600_000;
+const RETRY_FOR_MS = 24 * 3_600_000;
 
 /** Failures of a search that has read the bucket: its latest backup is deleted or damaged. */
 const ABOUT_BACKUPS: ReadonlySet<string> = new Set(['object-missing', 'snapshot-unproven', 'not-a-backup']);
 
 /** The result of a look into the bucket. */
-export type Look =
+export type BucketLookup =
   | { readonly is: 'found'; readonly backup: ComparedBackup }
   | { readonly is: 'unused' }
   /** `isFinal` if the bucket was read, and another search would find the same. */
   | { readonly is: 'running' | 'failed'; readonly cause: string; readonly isFinal?: true };
 
 /** Looks for the latest backup in the cluster's own folder, or else where `spec.initFrom` does. It starts the Jobs for that. */
-export async function lookForBackup(ctx: ClusterContext, check: DiskCheck): Promise<Look> {
+export async function lookForBackup(ctx: ClusterContext, check: DiskCheck): Promise<BucketLookup> {
   const { names, spec } = ctx;
-  const { source, field } = sourceOf(ctx);
+  const { source, field } = initSource(ctx);
   // Backups that the disks have made since say nothing about what they lacked.
   const before = check.hasServed === true ? check.since : undefined;
-  const lookIn = async (where: RestoreSource, name: string): Promise<Look> =>
+  const lookIn = async (where: RestoreSource, name: string): Promise<BucketLookup> =>
     advance(
       ctx,
       await observeSearch(ctx, { source: { ...where, key: undefined, before }, field }, name),
@@ -40,7 +40,7 @@ export async function lookForBackup(ctx: ClusterContext, check: DiskCheck): Prom
   if (spec.backup === undefined) return lookIn(source, names.search);
   if (
     source.asOf === undefined &&
-    locationOf(ctx, { source, field }) === locationOf(ctx, { source: {}, field })
+    searchedFolder(ctx, { source, field }) === searchedFolder(ctx, { source: {}, field })
   )
     return lookIn({}, names.search);
   const own = await lookIn({}, `${names.search}-1`);
@@ -49,7 +49,7 @@ export async function lookForBackup(ctx: ClusterContext, check: DiskCheck): Prom
   return own.is === 'unused' || (own.is === 'failed' && mirrorsOwn) ? lookIn(source, names.search) : own;
 }
 
-async function advance(ctx: ClusterContext, search: Search, check: DiskCheck): Promise<Look> {
+async function advance(ctx: ClusterContext, search: StoreSearch, check: DiskCheck): Promise<BucketLookup> {
   const { job, previous, run, problem } = search;
   if (problem !== undefined) return { is: 'failed', cause: problem };
   const running = { is: 'running', cause: search.stuck ?? `Job ${job.metadata.name} has not ended` } as const;
@@ -67,20 +67,20 @@ async function advance(ctx: ClusterContext, search: Search, check: DiskCheck): P
 
 function isDue(
   { operator, cluster }: ClusterContext,
-  { run }: Search,
+  { run }: StoreSearch,
   { result, since = '' }: DiskCheck,
 ): boolean {
   if (run?.outcome === undefined) return run === undefined;
   const [now, ended] = [operator.now().getTime(), run.outcome.ended.getTime()];
   if (result === 'Pending') return ended < Date.parse(since) && hasBackedUpSince(cluster, ended);
-  return !run.outcome.succeeded && now - ended > RETRY && now - Date.parse(since) < RETRY_FOR;
+  return !run.outcome.succeeded && now - ended > RETRY_MS && now - Date.parse(since) < RETRY_FOR_MS;
 }
 
 function hasBackedUpSince({ status }: ClusterContext['cluster'], time: number): boolean {
   return Date.parse(status?.backup?.lastAttemptTime ?? '') > time;
 }
 
-function resultOf(search: Search): Look {
+function resultOf(search: StoreSearch): BucketLookup {
   if (isUnused(search)) return { is: 'unused' };
   const { key, raftIndex, members } = foundBy(search) ?? {};
   if (key !== undefined && raftIndex !== undefined)
@@ -95,6 +95,6 @@ function resultOf(search: Search): Look {
 }
 
 /** A search before a fixed time does not see the new backup that would end a doubt about the latest. */
-function staysInDoubt({ run, source }: Search): boolean {
+function staysInDoubt({ run, source }: StoreSearch): boolean {
   return run?.outcome?.report?.ambiguous === true && source.before !== undefined;
 }

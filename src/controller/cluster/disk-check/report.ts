@@ -13,14 +13,14 @@ import { nextSetNames } from '../upgrade/second-set.ts';
 const COMPARING = 'the disks are being compared with the latest backup';
 
 /** Milliseconds until the next step of the comparison, while clients wait for it. */
-const POLL_INTERVAL = 2_000;
+const POLL_INTERVAL_MS = 2_000;
 /** The same while a search that has failed waits to be repeated. */
 const RETRY_INTERVAL = 60_000;
 
 /** Milliseconds after which the comparison needs another reconcile. Neither the servers nor the marks of a rescue are watched. */
 export function diskCheckInterval({ diskCheck }: ReadContext): number {
   if (diskCheck?.raftIndex === undefined || diskCheck.isFinal === true) return Infinity;
-  const intervals = { Pending: POLL_INTERVAL, BackupAhead: RECHECK_INTERVAL, NotCompared: RETRY_INTERVAL };
+  const intervals = { Pending: POLL_INTERVAL_MS, BackupAhead: RECHECK_INTERVAL, NotCompared: RETRY_INTERVAL };
   return { ...intervals, Passed: Infinity, Accepted: Infinity }[diskCheck.result];
 }
 

@@ -20,7 +20,7 @@ import { endSidecars, replaceJob } from '../write-jobs.ts';
 import type { ObservedInit } from './observe.ts';
 import { placeholderSecret, readPlaceholderId } from './placeholder.ts';
 import { dueSearches, type InitPlan } from './plan.ts';
-import { markOf, PLACEHOLDER, sourceOf, STARTING } from './state.ts';
+import { placeholderOf, PLACEHOLDER, initSource, STARTING } from './state.ts';
 
 type Act = (ctx: ClusterContext, seen: ObservedInit) => Promise<void>;
 
@@ -35,7 +35,7 @@ export const ACTS: Readonly<Record<InitPlan['act'], Act>> = {
 
   start: async (ctx, seen) => {
     const { volume, data } = seen;
-    if (markOf(volume) === undefined)
+    if (placeholderOf(volume) === undefined)
       await markVolume(ctx, seen, { annotations: { [PLACEHOLDER]: STARTING } });
     await apply(ctx, await firstMemberObjects(ctx, seen));
     if (data.is === 'unknown' && data.setUp !== undefined) await continueSetUp(ctx, data.setUp);
@@ -45,11 +45,11 @@ export const ACTS: Readonly<Record<InitPlan['act'], Act>> = {
 
   restore: async (ctx, seen) => {
     const { operator, cluster, names, signal } = ctx;
-    const { data, verdict, inputs } = seen;
+    const { data, progress, inputs } = seen;
     if (data.is !== 'placeholder') return;
     // From now on the volume may have the restored data, and is never deleted as a failed set-up.
     await markVolume(ctx, seen, { annotations: { [PLACEHOLDER]: data.id } });
-    const { target, copy, asOf } = sourceOf(ctx).source;
+    const { target, copy, asOf } = initSource(ctx).source;
     const metadata = {
       name: initRestoreName(names.cluster),
       namespace: names.namespace,
@@ -57,7 +57,7 @@ export const ACTS: Readonly<Record<InitPlan['act'], Act>> = {
       annotations: { [INIT_INPUTS]: inputs },
       ownerReferences: [controllerReference(cluster)],
     };
-    const source = { key: verdict.backup?.key, target, copy, asOf };
+    const source = { key: progress.backup?.key, target, copy, asOf };
     const spec = { cluster: names.cluster, source, preRestoreSnapshot: false };
     await operator.client.create(OpenBaoRestores, { metadata, spec } as never, signal);
   },
@@ -114,9 +114,9 @@ async function apply(ctx: ClusterContext, objects: readonly Desired[]): Promise<
 }
 
 /** The plan has checked that the seal key exists, so none is generated. Clients get no Service before the data is there. */
-async function firstMemberObjects(ctx: ClusterContext, { verdict }: ObservedInit): Promise<Desired[]> {
+async function firstMemberObjects(ctx: ClusterContext, { progress }: ObservedInit): Promise<Desired[]> {
   const { operator, names, sets, spec } = ctx;
-  const backup = verdict.reason === 'Restoring' ? verdict.backup : undefined;
+  const backup = progress.reason === 'Restoring' ? progress.backup : undefined;
   const secrets = await withKeysOfBackup(ctx, await ensureSecrets(ctx), backup ?? {});
   const current = { replicas: 1, image: wantedImage(spec, operator.settings), turn: sets.turn };
   return [

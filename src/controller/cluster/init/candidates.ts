@@ -5,23 +5,28 @@ import { withoutStop } from '../../../base/failure.ts';
 import { namedCandidate, choiceIn, hasCandidates, mergeCandidates } from '../../../health/candidates.ts';
 import { doubtIn } from '../../../health/doubts.ts';
 import type { ReadContext } from '../../model/context.ts';
-import { foundBy, isAfterCreation, type FoundBackup, type Search } from './search.ts';
-import { locationOf } from './state.ts';
+import { foundBy, isAfterCreation, type FoundBackup, type StoreSearch } from './search.ts';
+import { searchedFolder } from './state.ts';
 
 /** The candidates of a search that has failed because a backup has to be named; undefined after any other result. */
-export function reportedChoice(ctx: ReadContext, search: Search): InitChoice | undefined {
+export function reportedChoice(ctx: ReadContext, search: StoreSearch): InitChoice | undefined {
   return hasCandidates(verdictIn(search)) ? choiceAmong(ctx, search, []) : undefined;
 }
 
 /** All candidates of the source, and of each other store that has a newer backup or a doubt of its own. */
-export function choiceAmong(ctx: ReadContext, first: Search, others: readonly Search[]): InitChoice {
+export function choiceAmong(
+  ctx: ReadContext,
+  first: StoreSearch,
+  others: readonly StoreSearch[],
+): InitChoice {
   const since = Date.parse(foundBy(first)?.started ?? '');
-  const isOfNoUse = (other: Search): boolean =>
+  const isOfNoUse = (other: StoreSearch): boolean =>
     Date.parse(foundBy(other)?.started ?? '') <= since && foundBy(other)?.discarded === undefined;
   const choices = [first, ...others.filter((other) => !isOfNoUse(other))].map((search) => {
     const { candidates = [], moreCandidates = 0 } = choiceOf(ctx, search);
     // The annotation overrides all of the source but its store and asOf.
-    const isSameStore = locationOf(ctx, search) === locationOf(ctx, first) && first.source.asOf === undefined;
+    const isSameStore =
+      searchedFolder(ctx, search) === searchedFolder(ctx, first) && first.source.asOf === undefined;
     const source = search === first || isSameStore ? undefined : { copy: search.source.copy };
     return { moreCandidates, candidates: candidates.map((candidate) => ({ ...candidate, source })) };
   });
@@ -46,13 +51,13 @@ export function confirmation(ctx: ReadContext, chosen: FoundBackup, latest: Foun
 }
 
 /** Older executors report a doubt only with the backup that they have verified. */
-function verdictIn(search: Search): ReportedVerdict | undefined {
+function verdictIn(search: StoreSearch): ReportedVerdict | undefined {
   const found = foundBy(search);
   const reported = search.problem === undefined ? search.run?.outcome?.report?.verdict : undefined;
   return reported ?? (found && { latest: found.key, doubt: doubtIn(found) });
 }
 
-function choiceOf(ctx: ReadContext, search: Search): InitChoice {
+function choiceOf(ctx: ReadContext, search: StoreSearch): InitChoice {
   const [verdict, found] = [verdictIn(search), foundBy(search)];
   if (verdict?.doubt !== undefined) return choiceIn(verdict);
   if (found === undefined) return {};
@@ -60,7 +65,7 @@ function choiceOf(ctx: ReadContext, search: Search): InitChoice {
   const which = (key ?? before ?? asOf) === undefined ? 'the latest backup' : 'the selected backup';
   return {
     candidates: [
-      namedCandidate(found.key, `${which} in ${locationOf(ctx, search)}`, { time: found.started }),
+      namedCandidate(found.key, `${which} in ${searchedFolder(ctx, search)}`, { time: found.started }),
     ],
   };
 }

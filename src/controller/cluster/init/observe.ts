@@ -21,9 +21,9 @@ import { claimOf, isSetUp } from '../../model/volumes.ts';
 import { readMembers } from '../observe.ts';
 import { observeSetUp, type SetUp } from '../set-up.ts';
 import { readPlaceholderId } from './placeholder.ts';
-import { observeSearches, type Search } from './search.ts';
-import { firstVolume, markOf, STARTING } from './state.ts';
-import { verdictOf, type Verdict } from './verdict.ts';
+import { observeSearches, type StoreSearch } from './search.ts';
+import { firstVolume, placeholderOf, STARTING } from './state.ts';
+import { initProgressOf, type InitProgress } from './progress.ts';
 
 /** A context that may also log in, to read the marker of a placeholder. */
 type InitReadContext = ReadContext & { readonly openbao: Pick<OpenBao, 'withSession'> };
@@ -41,8 +41,8 @@ export type Data =
 
 /** Everything that the next step of `spec.initFrom` depends on. */
 export interface ObservedInit {
-  readonly searches: readonly Search[];
-  readonly verdict: Verdict;
+  readonly searches: readonly StoreSearch[];
+  readonly progress: InitProgress;
   readonly sealKeys: SealKeys;
   readonly members: readonly Member[];
   readonly volume: Stored<PersistentVolumeClaim> | undefined;
@@ -65,7 +65,7 @@ export async function observeInit(ctx: InitReadContext): Promise<ObservedInit> {
   );
   return {
     ...{ searches, sealKeys, restore, volume },
-    verdict: verdictOf(ctx, searches, sealKeys, key?.metadata.annotations?.[LOADED] !== undefined),
+    progress: initProgressOf(ctx, searches, sealKeys, key?.metadata.annotations?.[LOADED] !== undefined),
     members: readMembers(ctx),
     leaving: leavingVolume(ctx),
     data: await readData(ctx, volume, restore, inputs),
@@ -96,7 +96,7 @@ async function readData(
 ): Promise<Data> {
   if (volume === undefined && ctx.sets.active === undefined) return { is: 'none' };
   if (restore !== undefined && isInForce(restore, inputs)) return { is: 'unknown' };
-  const mark = markOf(volume) ?? STARTING;
+  const mark = placeholderOf(volume) ?? STARTING;
   try {
     return await (mark === STARTING ? readAfterStart(ctx) : readAfterRestore(ctx, mark, restore));
   } catch (error) {

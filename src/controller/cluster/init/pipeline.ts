@@ -7,7 +7,7 @@ import { planInit } from './plan.ts';
 import { reportInit } from './report.ts';
 
 /** Milliseconds between passes: Secrets are not watched, and users wait. */
-const POLL_INTERVAL = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 /** The same while the next step depends on OpenBao, or is due at once. */
 const SHORT_INTERVAL = 1_000;
 
@@ -26,5 +26,5 @@ export async function runInit(ctx: ClusterContext): Promise<number> {
   const { data } = seen;
   return plan.act === 'finish' || (data.is === 'unknown' && data.setUp?.needsPolling)
     ? SHORT_INTERVAL
-    : POLL_INTERVAL;
+    : POLL_INTERVAL_MS;
 }

@@ -10,14 +10,14 @@ import { NOT_STALLED } from '../member-findings.ts';
 import type { StatusUpdate } from '../status.ts';
 import type { ObservedInit } from './observe.ts';
 import type { InitPlan } from './plan.ts';
-import { initCondition, INITIALIZED, locationOf } from './state.ts';
-import { loadHint, neededKeys, type Verdict } from './verdict.ts';
+import { initCondition, INITIALIZED, searchedFolder } from './state.ts';
+import { loadHint, neededKeys, type InitProgress } from './progress.ts';
 
 /** Reasons whose search is repeated. */
-const REPEATED: ReadonlySet<Verdict['reason']> = new Set(['SourceUnusable', 'NoBackup', 'SourceInUse']);
+const REPEATED: ReadonlySet<InitProgress['reason']> = new Set(['SourceUnusable', 'NoBackup', 'SourceInUse']);
 
 /** Reasons with which the restore of the backup has begun. */
-const WITH_RESTORE: ReadonlySet<Verdict['reason']> = new Set([
+const WITH_RESTORE: ReadonlySet<InitProgress['reason']> = new Set([
   'Restoring',
   'AuditDeviceMisfit',
   'RestoreFailed',
@@ -35,12 +35,12 @@ export function reportInit(
   podless?: string,
 ): StatusUpdate {
   const isDone = plan.act === 'finish';
-  const verdict = steady(ctx, plan.verdict);
-  const { reason, message: what, choice, lacksSealKey } = verdict;
+  const progress = steady(ctx, plan.progress);
+  const { reason, message: what, choice, lacksSealKey } = progress;
   const problem = seen.members.find((member) => member.problem)?.problem ?? podless;
   const cause =
     problem === undefined || isDone ? withEmptyNote(ctx, reason, what) : `${what}; first member: ${problem}`;
-  const message = messageOf(ctx, { ...verdict, message: cause });
+  const message = messageOf(ctx, { ...progress, message: cause });
   const own: Finding<'Initialized'> = {
     type: INITIALIZED,
     status: isDone ? 'True' : 'False',
@@ -68,20 +68,20 @@ export function reportInit(
 }
 
 /** A cluster that starts empty has the usual names. */
-function setsIn({ cluster }: ReadContext, { verdict, sets }: InitPlan): ClusterStatus['initFrom'] {
+function setsIn({ cluster }: ReadContext, { progress, sets }: InitPlan): ClusterStatus['initFrom'] {
   const { memberSet, emptySets } = { ...cluster.status?.initFrom, ...sets };
-  return verdict.reason === 'StartedEmpty' ? {} : { memberSet, emptySets };
+  return progress.reason === 'StartedEmpty' ? {} : { memberSet, emptySets };
 }
 
 /** Restored data is what the source or a person has chosen, so it is compared with nothing. */
-function diskCheckAfter({ diskCheck }: ReadContext, { verdict }: InitPlan): ClusterStatus['diskCheck'] {
-  return verdict.reason === 'Restored' ? undefined : diskCheck;
+function diskCheckAfter({ diskCheck }: ReadContext, { progress }: InitPlan): ClusterStatus['diskCheck'] {
+  return progress.reason === 'Restored' ? undefined : diskCheck;
 }
 
 /** The message of the conditions, which names everything that is missing at once. */
 function messageOf(
   { names, cluster }: ReadContext,
-  { reason, message, choice, lacksSealKey }: Verdict,
+  { reason, message, choice, lacksSealKey }: InitProgress,
 ): string {
   const cause = choice
     ? conditionMessage(adviceOnInitChoice({ reason, message }, choice, cluster.metadata), names.namespace)
@@ -91,21 +91,21 @@ function messageOf(
 }
 
 /** A renamed namespace looks like a first installation. */
-function withEmptyNote(ctx: ReadContext, reason: Verdict['reason'], message: string): string {
+function withEmptyNote(ctx: ReadContext, reason: InitProgress['reason'], message: string): string {
   return isEmptyStart(ctx, reason)
     ? `${message}, so the cluster starts EMPTY. Backups under another pathPrefix, namespace or cluster name were not searched`
     : message;
 }
 
-function isEmptyStart({ spec }: ReadContext, reason: Verdict['reason']): boolean {
+function isEmptyStart({ spec }: ReadContext, reason: InitProgress['reason']): boolean {
   return reason === 'StartedEmpty' && spec.initFrom !== undefined;
 }
 
 /** A search that is only repeated must not end the alert of the last one. */
-function steady(ctx: ReadContext, verdict: Verdict): Verdict {
+function steady(ctx: ReadContext, progress: InitProgress): InitProgress {
   const before = initCondition(ctx);
   const isSameSpec = before?.observedGeneration === ctx.cluster.metadata.generation;
-  if (verdict.reason !== 'Searching' || !isSameSpec || !REPEATED.has(before.reason)) return verdict;
+  if (progress.reason !== 'Searching' || !isSameSpec || !REPEATED.has(before.reason)) return progress;
   const { cause, candidates, moreCandidates, lacksSealKey } = ctx.cluster.status?.initFrom ?? {};
   const choice = cause !== undefined && {
     message: cause,
@@ -146,13 +146,13 @@ const NO_CHOICE = {
 function foundIn(
   ctx: ReadContext,
   { searches: [first] }: ObservedInit,
-  { verdict }: InitPlan,
+  { progress }: InitPlan,
 ): ClusterStatus['initFrom'] {
-  const { reason, backup, unchecked } = verdict;
+  const { reason, backup, unchecked } = progress;
   const before = ctx.cluster.status?.initFrom;
   if (backup === undefined && WITH_RESTORE.has(reason)) return before && { ...before, ...NO_CHOICE };
   if (first === undefined || reason === 'HadData') return undefined;
-  const location = locationOf(ctx, first);
+  const location = searchedFolder(ctx, first);
   return {
     location,
     ...(backup && { backup: backup.key, time: backup.started, sealKeyIds: neededKeys(backup) }),
@@ -177,7 +177,7 @@ function eventsFor(
 }
 
 /** Whether the cluster may start with other data than expected. */
-function isDoubtful(ctx: ReadContext, reason: Verdict['reason']): boolean {
+function isDoubtful(ctx: ReadContext, reason: InitProgress['reason']): boolean {
   const isUnchecked = reason === 'Restored' && ctx.cluster.status?.initFrom?.unchecked !== undefined;
   return isUnchecked || isEmptyStart(ctx, reason);
 }

@@ -12,13 +12,13 @@ import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { readSealKeyIds } from '../../model/secrets.ts';
 import { checkSecret, credentialsProblem } from '../backup/check-secrets.ts';
 import { sourceInput, verifyArguments, type NamedSource } from '../backup/source-job.ts';
-import { chosenKey, locationOf, sourceOf } from './state.ts';
+import { chosenKey, searchedFolder, initSource } from './state.ts';
 
 /** Seconds for which a finished search stays, and so the longest that its result is used. */
 const SEARCH_TTL = 3_600;
 
 /** The search for a backup in one store. */
-export interface Search extends NamedSource {
+export interface StoreSearch extends NamedSource {
   /** The Job for the current spec and Secrets. */
   readonly job: KubeManifest<Job>;
   /** The existing Job; may be from an older spec. */
@@ -32,16 +32,16 @@ export interface Search extends NamedSource {
 }
 
 /** The search in the source, followed by the searches in other stores that its result calls for. Empty without `spec.initFrom`. */
-export async function observeSearches(ctx: ReadContext): Promise<Search[]> {
+export async function observeSearches(ctx: ReadContext): Promise<StoreSearch[]> {
   const { names, spec } = ctx;
   if (spec.initFrom === undefined) return [];
-  const named = sourceOf(ctx);
+  const named = initSource(ctx);
   const first = await observeSearch(ctx, named, names.search);
   const { key, before, asOf } = named.source;
   const mayBeOlderThanLatest = foundBy(first) !== undefined && (key ?? before ?? asOf) !== undefined;
   const others = (isUnused(first) ? fallbackSources(ctx, named) : sourcesToCheckForNewer(ctx, first))
     .map((source) => ({ source, field: named.field }))
-    .filter((other) => mayBeOlderThanLatest || locationOf(ctx, other) !== locationOf(ctx, named))
+    .filter((other) => mayBeOlderThanLatest || searchedFolder(ctx, other) !== searchedFolder(ctx, named))
     .map((other, index) => observeSearch(ctx, other, `${names.search}-${index + 1}`));
   return [first, ...(await Promise.all(others))];
 }
@@ -59,7 +59,7 @@ function fallbackSources(ctx: ReadContext, { source }: NamedSource): RestoreSour
  * Where a newer backup than the source's may be. A source that stays in Git after a move or a recovery has only the data from before,
  * and the cluster's own folder has all later data. A copy keeps backups that were deleted from the own folder.
  */
-function sourcesToCheckForNewer(ctx: ReadContext, first: Search): RestoreSource[] {
+function sourcesToCheckForNewer(ctx: ReadContext, first: StoreSearch): RestoreSource[] {
   const { backup, network } = ctx.spec;
   const { source } = first;
   if (confirmsShutdown(ctx, first)) return [{ ...source, key: undefined }];
@@ -82,7 +82,7 @@ export function isAfterCreation(
 }
 
 /** Whether the annotation ends the wait for an old cluster. The old cluster may have made a last backup since the user chose. */
-export function confirmsShutdown(ctx: ReadContext, first: Search): boolean {
+export function confirmsShutdown(ctx: ReadContext, first: StoreSearch): boolean {
   const { initFrom, network } = ctx.spec;
   if (!isChosen(ctx) || network.isolated || initFrom?.source.key !== undefined) return false;
   return isAfterCreation(ctx, foundBy(first));
@@ -92,7 +92,7 @@ export function confirmsShutdown(ctx: ReadContext, first: Search): boolean {
  * Whether a further search may find its store lost or emptied: users name a copy or an earlier time for that reason. The store of the
  * source itself is not lost, and the own folder of a cluster that has moved has to be readable.
  */
-export function mayFail(ctx: ReadContext, first: Search, other: Search): boolean {
+export function mayFail(ctx: ReadContext, first: StoreSearch, other: StoreSearch): boolean {
   const { source } = first;
   if (other === first || foundBy(first) === undefined) return false;
   if (other.source.copy !== source.copy || confirmsShutdown(ctx, first)) return true;
@@ -101,7 +101,7 @@ export function mayFail(ctx: ReadContext, first: Search, other: Search): boolean
 }
 
 /** The code with which a search has failed. */
-export function failureCode({ run }: Search): string | undefined {
+export function failureCode({ run }: StoreSearch): string | undefined {
   return run?.outcome && problemOf(run.outcome)?.code;
 }
 
@@ -115,17 +115,21 @@ function isElsewhere({ names }: ReadContext, source: RestoreSource): boolean {
 export type FoundBackup = NonNullable<ReportedResult['verified']>;
 
 /** The backup of a search that has succeeded. */
-export function foundBy({ run, problem }: Search): FoundBackup | undefined {
+export function foundBy({ run, problem }: StoreSearch): FoundBackup | undefined {
   return problem === undefined && run?.outcome?.succeeded ? run.outcome.report?.verified : undefined;
 }
 
 /** Whether a search has shown that its location never had a backup. */
-export function isUnused({ run, problem }: Search): boolean {
+export function isUnused({ run, problem }: StoreSearch): boolean {
   return problem === undefined && run?.outcome?.report?.unused === true;
 }
 
 /** The search in one source, by the Job with this name. */
-export async function observeSearch(ctx: ReadContext, named: NamedSource, name: string): Promise<Search> {
+export async function observeSearch(
+  ctx: ReadContext,
+  named: NamedSource,
+  name: string,
+): Promise<StoreSearch> {
   const { names, spec } = ctx;
   const input = sourceInput(ctx, named);
   const { target } = input.backup;

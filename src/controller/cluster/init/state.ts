@@ -21,11 +21,11 @@ export const STARTING = 'starting';
 export function awaitsData(ctx: ReadContext): boolean {
   const { cluster, spec } = ctx;
   if (hasData(ctx)) return false;
-  if (markOf(firstVolume(ctx)) !== undefined) return true;
+  if (placeholderOf(firstVolume(ctx)) !== undefined) return true;
   const condition = initCondition(ctx);
   if (spec.initFrom === undefined) return condition?.status === 'False';
   const mayBeEmpty = spec.initFrom.ifNone === 'Initialize' && condition?.reason === 'StartedEmpty';
-  return !mayBeEmpty || cluster.status?.initFrom?.location !== locationOf(ctx, sourceOf(ctx));
+  return !mayBeEmpty || cluster.status?.initFrom?.location !== searchedFolder(ctx, initSource(ctx));
 }
 
 /** The stored condition {@link INITIALIZED}. */
@@ -44,7 +44,7 @@ export function firstVolume(ctx: ReadContext): Stored<PersistentVolumeClaim> | u
 }
 
 /** The annotation {@link PLACEHOLDER} of a volume. */
-export function markOf(volume: Stored<PersistentVolumeClaim> | undefined): string | undefined {
+export function placeholderOf(volume: Stored<PersistentVolumeClaim> | undefined): string | undefined {
   return volume?.metadata.annotations?.[PLACEHOLDER];
 }
 
@@ -54,14 +54,14 @@ export function chosenKey({ cluster: { metadata } }: ReadContext): string | unde
 }
 
 /** `spec.initFrom.source`, with the {@link chosenKey}. */
-export function sourceOf(ctx: ReadContext): NamedSource {
+export function initSource(ctx: ReadContext): NamedSource {
   const source: RestoreSource = ctx.spec.initFrom?.source ?? {};
   const key = chosenKey(ctx);
   return { source: key ? { ...source, key } : source, field: 'spec.initFrom.source' };
 }
 
 /** The folder that a source is searched in. */
-export function locationOf(ctx: ReadContext, named: NamedSource): string {
+export function searchedFolder(ctx: ReadContext, named: NamedSource): string {
   const { namespace = ctx.names.namespace, cluster = ctx.names.cluster } = named.source;
   return `${targetUrl(sourceInput(ctx, named).backup.target)}, folder ${namespace}/${cluster}`;
 }

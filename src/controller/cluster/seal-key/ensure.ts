@@ -6,7 +6,7 @@ import { UNSEAL_KEY_FILE } from '../../../model/server-pod.ts';
 import {
   digestOf,
   keyIdIn,
-  keyIn,
+  sealKeyIn,
   previousKeyId,
   retiredKeyFor,
   rotationIn,
@@ -38,7 +38,7 @@ export async function ensureSealKey(
     immutable: true,
     data: { [UNSEAL_KEY_FILE]: randomBytes(32).toString('base64') },
   });
-  const key = keyIn(secret);
+  const key = sealKeyIn(secret);
   if (key === undefined) {
     throw new Failure('config', `Secret ${names.unsealKey}: ${UNSEAL_KEY_FILE} is missing or empty`, {
       hint: isInitialized

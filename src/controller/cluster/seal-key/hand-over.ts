@@ -9,7 +9,7 @@ import { restoresOf } from '../../../model/restores.ts';
 import { UNSEAL_KEY_FILE } from '../../../model/server-pod.ts';
 import {
   keyIdIn,
-  keyIn,
+  sealKeyIn,
   keysLostBy,
   previousKeyId,
   retiredKeysIn,
@@ -20,7 +20,7 @@ import { isActive, runsOf } from '../../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import { adoptSecret } from '../kept-secrets.ts';
 import { lostKeyFailure, readConfiguredKeys } from './secret.ts';
-import { whyUnsteady, writeRotation, type Situation } from './state.ts';
+import { whyUnsteady, writeRotation, type RotationSituation } from './state.ts';
 
 /** The Secret that requests a rotation, if there is one. */
 export function readRequest(ctx: ClusterContext): Promise<Stored<Secret> | undefined> {
@@ -30,7 +30,7 @@ export function readRequest(ctx: ClusterContext): Promise<Stored<Secret> | undef
 /** Why the new key cannot become the current one now. */
 export async function whyNotHandedOver(
   ctx: ReadContext,
-  situation: Situation,
+  situation: RotationSituation,
   [secret, request]: readonly [Stored<Secret>, Stored<Secret>],
 ): Promise<string | undefined> {
   const flaw = flawOf(secret, request);
@@ -51,7 +51,7 @@ export async function whyNotHandedOver(
 }
 
 function flawOf(secret: Stored<Secret>, request: Stored<Secret>): string | undefined {
-  if (keyIn(request)?.length !== 32) return `has no ${UNSEAL_KEY_FILE} of 32 bytes`;
+  if (sealKeyIn(request)?.length !== 32) return `has no ${UNSEAL_KEY_FILE} of 32 bytes`;
   const lost = keysLostBy(secret, request);
   return lost.length > 0 ? `lacks the seal key ${lost.join(' and ')}` : undefined;
 }
@@ -87,7 +87,7 @@ export async function handOver(
 export async function finishHandOver(ctx: ClusterContext): Promise<Stored<Secret>> {
   const { operator, names, secrets, signal } = ctx;
   const request = await readRequest(ctx);
-  if (request === undefined || keyIn(request) === undefined) throw lostKeyFailure(ctx);
+  if (request === undefined || sealKeyIn(request) === undefined) throw lostKeyFailure(ctx);
   const metadata = { namespace: names.namespace, name: names.unsealKey, labels: request.metadata.labels };
   // Otherwise applying an earlier file would overwrite the key, in the running members too.
   const secret = { metadata, immutable: true, data: request.data };
@@ -130,7 +130,7 @@ async function copyForMembers(
 /** Deletes a request whose keys are all in the Secret, once no member mounts it. */
 export async function deleteRequest(
   ctx: ClusterContext,
-  situation: Situation,
+  situation: RotationSituation,
   request: Stored<Secret>,
 ): Promise<void> {
   const { operator, names, secrets, signal } = ctx;

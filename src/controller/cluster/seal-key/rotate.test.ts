@@ -13,7 +13,7 @@ import type { Origin } from '../../testing/origin.ts';
 import type { SpecFields } from '../../testing/running-cluster.ts';
 import { resumeAll } from '../backup/resume.ts';
 import { markBeforeRestore } from './mark.ts';
-import { SETTLE_TIME } from './steps.ts';
+import { SETTLE_TIME_MS } from './steps.ts';
 import { IDS, KEYS, RotatingCluster, type TakenBackup } from './testing/rotating-cluster.ts';
 
 const [FIRST, SECOND, THIRD] = IDS;
@@ -143,7 +143,7 @@ describe('a rotation of the seal key', () => {
     await kube.schedule();
     kube.changeReport = undefined;
     expect(kube.backups.at(-1)).toMatchObject({ root: SECOND, isExposed: true });
-    await kube.pass(SETTLE_TIME);
+    await kube.pass(SETTLE_TIME_MS);
     await kube.until('Completed');
     await expectRotated(kube);
   });

@@ -21,16 +21,16 @@ import {
 import { readingJob } from '../../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import { readMarks } from '../../model/seal-marks.ts';
-import type { Observed } from '../observe.ts';
+import type { ClusterObservation } from '../observe.ts';
 import type { Plan } from '../plan.ts';
 import { replaceOutdated } from '../replace.ts';
 import { deleteRequest, handOver, readRequest, whyNotHandedOver } from './hand-over.ts';
 import { writeMarks } from './mark.ts';
-import { isUpgrading, newRotation, whyUnsteady, writeRotation, type Situation } from './state.ts';
-import { takeStep, whyNotPermitted, type Step } from './steps.ts';
+import { isUpgrading, newRotation, whyUnsteady, writeRotation, type RotationSituation } from './state.ts';
+import { takeRotationStep, whyNotPermitted, type RotationStepResult } from './steps.ts';
 
 /** Milliseconds between two attempts of a step whose cause is not watched. */
-const RETRY_INTERVAL = 15_000;
+const RETRY_INTERVAL_MS = 15_000;
 
 /** How far the rotation of the seal key is. */
 export interface RotationProgress {
@@ -56,7 +56,7 @@ const BEGINNING: Readonly<Partial<Record<Rotation['phase'], string>>> = {
  */
 export async function rotateSealKey(
   ctx: ClusterContext,
-  observed: Observed,
+  observed: ClusterObservation,
   plan: Plan,
 ): Promise<RotationProgress | undefined> {
   const { secrets, members, isSetUp } = observed;
@@ -75,16 +75,16 @@ export async function rotateSealKey(
 
 async function advance(
   ctx: ClusterContext,
-  situation: Situation,
+  situation: RotationSituation,
   secret: Stored<Secret>,
 ): Promise<RotationProgress> {
   const rotation = rotationIn(ctx.spec, secret);
   const isMidway = rotation !== undefined && hasBothKeys(rotation.phase);
   const pending = isMidway ? undefined : await handleRequest(ctx, situation, secret);
-  return pending ?? record(ctx, rotation ? await takeStep(ctx, situation, rotation) : {});
+  return pending ?? record(ctx, rotation ? await takeRotationStep(ctx, situation, rotation) : {});
 }
 
-function isApplied({ spec }: ReadContext, secret: Stored<Secret>, { secrets }: Observed): boolean {
+function isApplied({ spec }: ReadContext, secret: Stored<Secret>, { secrets }: ClusterObservation): boolean {
   return (
     keyIdIn(secret) === secrets?.unsealKeyId && rotationIn(spec, secret)?.since === secrets?.rotation?.since
   );
@@ -92,7 +92,7 @@ function isApplied({ spec }: ReadContext, secret: Stored<Secret>, { secrets }: O
 
 async function serveRestore(
   ctx: ClusterContext,
-  situation: Situation,
+  situation: RotationSituation,
   secret: Stored<Secret>,
 ): Promise<RotationProgress> {
   const verified = restoresOf(ctx.operator, ctx.names).find(
@@ -110,9 +110,9 @@ async function serveRestore(
  */
 async function prepareMembers(
   ctx: ClusterContext,
-  situation: Situation,
+  situation: RotationSituation,
   [secret, backup]: readonly [Stored<Secret>, BackupKeys],
-): Promise<Step> {
+): Promise<RotationStepResult> {
   const rotation = rotationIn(ctx.spec, secret);
   const needed = retiredKeyFor(ctx.spec, secret, backup);
   if (needed !== undefined && (rotation === undefined || !mayNeedOldKey(rotation.phase))) {
@@ -139,7 +139,7 @@ function mayHaveRequest({ cluster }: ReadContext, secret: Stored<Secret>): boole
 /** Starts a requested rotation, or deletes the request of an earlier one. */
 async function handleRequest(
   ctx: ClusterContext,
-  situation: Situation,
+  situation: RotationSituation,
   secret: Stored<Secret>,
 ): Promise<RotationProgress | undefined> {
   const request = mayHaveRequest(ctx, secret) ? await readRequest(ctx) : undefined;
@@ -155,14 +155,14 @@ async function handleRequest(
   const message = obstacle ?? 'the Secret has the new key';
   return {
     status: { phase: 'Pending', ...keys, started: request.metadata.creationTimestamp, message },
-    requeueAfter: obstacle === undefined ? 500 : RETRY_INTERVAL,
+    requeueAfter: obstacle === undefined ? 500 : RETRY_INTERVAL_MS,
   };
 }
 
 /** Stores the next phase, if there is one. */
 async function record(
   ctx: ClusterContext,
-  { next, message, rehearsal, requeueAfter = RETRY_INTERVAL }: Step,
+  { next, message, rehearsal, requeueAfter = RETRY_INTERVAL_MS }: RotationStepResult,
 ): Promise<RotationProgress> {
   const secret = await ctx.secrets.get(ctx.names.unsealKey);
   const before = secret && rotationIn(ctx.spec, secret);

@@ -5,7 +5,7 @@ import { parseJson } from '../../../base/json.ts';
 import { matches } from '../../../kube/apply.ts';
 import { ConfigMap, type Pod, type Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
-import { availableKeys, digestOf, keyIn, sealKeyIds } from '../../../seal-keys/keys.ts';
+import { availableKeys, digestOf, sealKeyIn, sealKeyIds } from '../../../seal-keys/keys.ts';
 import { CONFIGURATION_FILE } from '../../manifests/configuration.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { hasNeverUnsealed, isReady } from '../../../model/members.ts';
@@ -50,7 +50,7 @@ export async function requireSealKeyNow(ctx: ReadContext): Promise<void> {
   const { secrets, names, spec } = ctx;
   if (spec.unseal.type !== 'static') return;
   const secret = await secrets.reload(names.unsealKey);
-  const key = secret && keyIn(secret);
+  const key = secret && sealKeyIn(secret);
   if (secret === undefined || key === undefined) throw lostKeyFailure(ctx);
   if (hasData(ctx)) await requireSealKey(ctx, secret, digestOf(key));
 }

@@ -8,7 +8,7 @@ import { keyIdIn } from '../../../seal-keys/keys.ts';
 import { ROTATION, type Rotation } from '../../../seal-keys/rotation.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import type { ClusterSecrets } from '../../model/secrets.ts';
-import { whatIsMissing } from '../choose-member.ts';
+import { whatToWaitFor } from '../choose-member.ts';
 
 /** Stores the state of a rotation on the Secret. Fails if that has changed since it was read. */
 export async function writeRotation(
@@ -28,7 +28,7 @@ export function newRotation({ operator }: ClusterContext, secret: Stored<Secret>
 }
 
 /** What a rotation needs to know about the rest of a reconcile. */
-export interface Situation {
+export interface RotationSituation {
   readonly members: readonly Member[];
   /** Those with which the members' objects were just applied. */
   readonly secrets: ClusterSecrets;
@@ -48,12 +48,12 @@ export function isUpgrading({ sets }: ReadContext, members: readonly Member[], w
 /** Why not all members serve with the configuration that was just applied. */
 export async function whyUnsteady(
   { operator, names, sets, spec, signal }: ReadContext,
-  { members }: Pick<Situation, 'members'>,
+  { members }: Pick<RotationSituation, 'members'>,
 ): Promise<string | undefined> {
   if (sets.other !== undefined) return 'waiting for the upgrade to end';
   const size = Math.max(spec.replicas, members.length);
   if (members.filter(({ ready, leaving }) => ready && !leaving).length < size)
-    return `waiting for all members: ${whatIsMissing(names, members, size).reason}`;
+    return `waiting for all members: ${whatToWaitFor(names, members, size).reason}`;
   // The members were observed before the apply, and the cache may be stale.
   const set = await operator.client.get(
     StatefulSet,

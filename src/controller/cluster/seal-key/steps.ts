@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { command } from '../../../advice/actions.ts';
 import { Failure, sentence, withoutStop } from '../../../base/failure.ts';
 import type { BackupMade } from '../../../health/history.ts';
-import type { Outcome } from '../../../health/job-outcome.ts';
+import type { JobOutcome } from '../../../health/job-outcome.ts';
 import { CronJob } from '../../../kube/kinds.ts';
 import { jobFromCronJob } from '../../../model/job-from-cron-job.ts';
 import { digestOf } from '../../../seal-keys/keys.ts';
@@ -22,18 +22,18 @@ import { readSealKey } from '../../model/secrets.ts';
 import { lagOf } from '../choose-member.ts';
 import { createJob } from '../write-jobs.ts';
 import { writeMarks } from './mark.ts';
-import { whyUnsteady, type Situation } from './state.ts';
+import { whyUnsteady, type RotationSituation } from './state.ts';
 
 /**
  * Milliseconds after which OpenBao has deleted `core/upgrade/`: two minutes, and a margin for clocks. That entry has the new encryption
  * key under the old one, so a backup with it gives away all later data to the holder of the old key.
  */
-export const SETTLE_TIME = 130_000;
+export const SETTLE_TIME_MS = 130_000;
 /** Milliseconds for which one phase may suspend backups. */
-const SUSPEND_TIMEOUT = 10 * 60_000;
+const SUSPEND_TIMEOUT_MS = 10 * 60_000;
 
 /** The result of one step of a rotation. */
-export interface Step {
+export interface RotationStepResult {
   /** Undefined while it waits. */
   readonly next?: Rotation['phase'];
   /** What it waits for, or the result of the whole rotation. */
@@ -43,7 +43,11 @@ export interface Step {
   readonly requeueAfter?: number;
 }
 
-type Phase = (ctx: ClusterContext, situation: Situation, rotation: Rotation) => Promise<Step>;
+type Phase = (
+  ctx: ClusterContext,
+  situation: RotationSituation,
+  rotation: Rotation,
+) => Promise<RotationStepResult>;
 
 const STEPS: Readonly<Partial<Record<Rotation['phase'], Phase>>> = {
   AwaitingRestore: () => Promise.resolve({ next: 'AddingKey' }),
@@ -59,10 +63,14 @@ const STEPS: Readonly<Partial<Record<Rotation['phase'], Phase>>> = {
 };
 
 /** Performs the step of the current phase. A failure of OpenBao is a reason to wait. */
-export async function takeStep(ctx: ClusterContext, situation: Situation, rotation: Rotation): Promise<Step> {
+export async function takeRotationStep(
+  ctx: ClusterContext,
+  situation: RotationSituation,
+  rotation: Rotation,
+): Promise<RotationStepResult> {
   const step = (await STEPS[rotation.phase]?.(ctx, situation, rotation).catch(asWait)) ?? {};
   // Backups resume in between, so a rotation that is stuck does not stop them.
-  const isOverdue = ctx.operator.now().getTime() - Date.parse(rotation.since) > SUSPEND_TIMEOUT;
+  const isOverdue = ctx.operator.now().getTime() - Date.parse(rotation.since) > SUSPEND_TIMEOUT_MS;
   return step.next === undefined && suspendsBackups(rotation) && isOverdue ? { next: 'AddingKey' } : step;
 }
 
@@ -73,12 +81,12 @@ export function whyNotPermitted({ openbao }: ClusterContext): Promise<string | u
     .catch((error: unknown) => asWait(error).message);
 }
 
-function asWait(error: unknown): Step {
+function asWait(error: unknown): RotationStepResult {
   if (!(error instanceof Failure) || /^(kubernetes|interrupted|internal)/.test(error.code)) throw error;
   return { message: sentence(error) };
 }
 
-async function closeOldLogin(ctx: ClusterContext, situation: Situation): Promise<Step> {
+async function closeOldLogin(ctx: ClusterContext, situation: RotationSituation): Promise<RotationStepResult> {
   const message = (await whyUnsteady(ctx, situation)) ?? (await whyNotPermitted(ctx));
   const key = await readSealKey(ctx);
   if (message !== undefined || key === undefined) return { message };
@@ -87,7 +95,11 @@ async function closeOldLogin(ctx: ClusterContext, situation: Situation): Promise
 }
 
 /** Does not wait for members: if OpenBao was interrupted between its two writes, no member can unseal until this step is repeated. */
-async function reencrypt(ctx: ClusterContext, _: Situation, { from, to }: Rotation): Promise<Step> {
+async function reencrypt(
+  ctx: ClusterContext,
+  _: RotationSituation,
+  { from, to }: Rotation,
+): Promise<RotationStepResult> {
   const backup = readingJob(ctx);
   if (backup !== undefined) return { message: `waiting for the backup ${backup} to finish` };
   // From now on the data may need either key, whatever earlier backups show.
@@ -105,11 +117,15 @@ async function reencrypt(ctx: ClusterContext, _: Situation, { from, to }: Rotati
 
 const leaderSchema = z.object({ active_time: z.string().optional() });
 
-async function settle(ctx: ClusterContext, _: Situation, { since }: Rotation): Promise<Step> {
+async function settle(
+  ctx: ClusterContext,
+  _: RotationSituation,
+  { since }: Rotation,
+): Promise<RotationStepResult> {
   const { operator, openbao } = ctx;
   const message =
     'backups wait two minutes, until OpenBao has deleted the link from the old encryption key to the new one';
-  const left = (time: string): number => Date.parse(time) + SETTLE_TIME - operator.now().getTime();
+  const left = (time: string): number => Date.parse(time) + SETTLE_TIME_MS - operator.now().getTime();
   if (left(since) > 0) return { message, requeueAfter: left(since) };
   // A new leader starts the two minutes again.
   const { active_time: elected = since } = leaderSchema.parse(
@@ -132,7 +148,11 @@ function mayHaveBackedUp(ctx: ClusterContext, since: string): boolean {
 }
 
 /** Members lose the old key only if a backup shows that the data does not need it, and all of them have that data. */
-async function verify(ctx: ClusterContext, situation: Situation, rotation: Rotation): Promise<Step> {
+async function verify(
+  ctx: ClusterContext,
+  situation: RotationSituation,
+  rotation: Rotation,
+): Promise<RotationStepResult> {
   const unsteady = await whyUnsteady(ctx, situation);
   const message = unsteady ?? (await awaitBackup(ctx, rotation));
   if (message !== undefined) return { message };
@@ -194,7 +214,7 @@ function laggingCopy({ cluster, spec }: ReadContext): string | undefined {
 }
 
 /** Rehearses the latest backup, also in a cluster without scheduled rehearsals. */
-async function rehearse(ctx: ClusterContext, { to, since, started }: Rotation): Promise<Step> {
+async function rehearse(ctx: ClusterContext, { to, since, started }: Rotation): Promise<RotationStepResult> {
   const { names, spec } = ctx;
   const done = `the data needs only the seal key ${to}`;
   if (!makesBackups(ctx))
@@ -212,9 +232,9 @@ async function rehearse(ctx: ClusterContext, { to, since, started }: Rotation): 
 }
 
 function resultOf(
-  { job, failure, report }: Outcome,
+  { job, failure, report }: JobOutcome,
   { done, started }: Readonly<Record<'done' | 'started', string>>,
-): Step {
+): RotationStepResult {
   const rehearsal = report?.rehearsal;
   const why = failure ? sentence(failure) : whyNotConclusive(rehearsal, started);
   return why === undefined
@@ -226,7 +246,7 @@ function resultOf(
     : { next: 'Failed', message: `${done}, but Job ${job} could not rehearse a backup with it: ${why}` };
 }
 
-type Rehearsal = NonNullable<Outcome['report']>['rehearsal'];
+type Rehearsal = NonNullable<JobOutcome['report']>['rehearsal'];
 
 function whyNotConclusive(rehearsal: Rehearsal, started: string): string | undefined {
   if (rehearsal === undefined) return 'its report was lost';

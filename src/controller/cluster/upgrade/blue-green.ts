@@ -14,7 +14,7 @@ import {
   stepToLead,
   stepToLeave,
   stepToWait,
-  takeStep,
+  performRaftStep,
   type RaftStep,
 } from '../../openbao/raft.ts';
 import { askToStepDown, describeReelection, findReelected, howToRetry } from '../../openbao/step-down.ts';
@@ -22,7 +22,7 @@ import { lagOf } from '../choose-member.ts';
 import { deleteMember } from '../replace.ts';
 import { deleteVolumes, markVolumes } from '../volumes.ts';
 import { runPrePromotionHook } from './jobs.ts';
-import { phase, type Phase } from './phases.ts';
+import { phase, type CurrentPhase } from './phases.ts';
 import type { SecondSet } from './second-set.ts';
 
 /**
@@ -33,7 +33,7 @@ import type { SecondSet } from './second-set.ts';
 export async function removeOutgoingSet(
   ctx: ClusterContext,
   outgoing: SecondSet,
-): Promise<{ readonly set: SecondSet; readonly phase: Phase }> {
+): Promise<{ readonly set: SecondSet; readonly phase: CurrentPhase }> {
   const { names, current } = outgoing;
   // Volumes are deleted only after their members have left the Raft cluster, so no volumes means no peers.
   const isOut = current.replicas === 0 && volumesOf(ctx.operator, names).length === 0;
@@ -64,7 +64,7 @@ function takeRaftStep(
   next: (peers: readonly Peer[]) => RaftStep | undefined,
 ): Promise<string | undefined> {
   return ctx.openbao.withSession((send) =>
-    takeStep(send, next, (leader) => askToStepDown(ctx, send, leader)),
+    performRaftStep(send, next, (leader) => askToStepDown(ctx, send, leader)),
   );
 }
 
@@ -77,7 +77,7 @@ export async function advanceIncomingSet(
   ctx: ClusterContext,
   incoming: SecondSet,
   backup: string | undefined,
-): Promise<Phase> {
+): Promise<CurrentPhase> {
   const names = memberNames(incoming.names.members);
   const reelected = findReelected(ctx, memberNames(ctx.names.members));
   if (reelected !== undefined) return phase('givenUp', describeReelection(reelected));
@@ -140,7 +140,7 @@ async function prepareTakeover(
   ctx: ClusterContext,
   incoming: SecondSet,
   { backup, peers }: Readiness,
-): Promise<Phase | undefined> {
+): Promise<CurrentPhase | undefined> {
   const { members, current } = incoming;
   const { replicas } = current;
   const ready = members.filter((member) => member.ready).length;
@@ -167,7 +167,7 @@ async function prepareTakeover(
 async function replaceFailedMember(
   ctx: ClusterContext,
   members: readonly Member[],
-): Promise<Phase | undefined> {
+): Promise<CurrentPhase | undefined> {
   const { sets } = ctx;
   if ((sets.other?.status?.replicas ?? 0) > members.length)
     return phase('joining', 'replacing a new member that was evicted');
@@ -179,7 +179,11 @@ async function replaceFailedMember(
 }
 
 /** Abandons members that are not ready in time. */
-function late({ operator, spec, sets }: ClusterContext, members: readonly Member[], state: string): Phase {
+function late(
+  { operator, spec, sets }: ClusterContext,
+  members: readonly Member[],
+  state: string,
+): CurrentPhase {
   const broken = members.find(({ problem }) => problem !== undefined);
   const message = broken === undefined ? state : `${state}; ${broken.pod}: ${broken.problem ?? ''}`;
   const { deadline } = spec.upgrade.blueGreen;
@@ -198,7 +202,7 @@ function lastChange(members: readonly Member[]): number {
   return Math.max(...members.map(({ since }) => since.getTime()));
 }
 
-function tooEarly({ operator, spec }: ClusterContext, members: readonly Member[]): Phase | undefined {
+function tooEarly({ operator, spec }: ClusterContext, members: readonly Member[]): CurrentPhase | undefined {
   const { minSyncDuration } = spec.upgrade.blueGreen.verification;
   const field = 'spec.upgrade.blueGreen.verification.minSyncDuration';
   const follows = operator.now().getTime() - lastChange(members);
@@ -206,14 +210,14 @@ function tooEarly({ operator, spec }: ClusterContext, members: readonly Member[]
   return phase('joining', `the new members have all the data, and have to keep up for ${minSyncDuration}`);
 }
 
-async function runVerification(ctx: ClusterContext, { names }: SecondSet): Promise<Phase | undefined> {
+async function runVerification(ctx: ClusterContext, { names }: SecondSet): Promise<CurrentPhase | undefined> {
   const hook = ctx.spec.upgrade.blueGreen.verification.prePromotionHook;
   if (hook === undefined) return undefined;
   const occasion = ctx.sets.other?.metadata.uid ?? '';
-  const verdict = await runPrePromotionHook(ctx, hook, { names, occasion });
-  if (verdict.state === 'passed') return undefined;
-  return verdict.state === 'failed'
-    ? phase('givenUp', `prePromotionHook: ${verdict.why}`)
+  const hookState = await runPrePromotionHook(ctx, hook, { names, occasion });
+  if (hookState.state === 'passed') return undefined;
+  return hookState.state === 'failed'
+    ? phase('givenUp', `prePromotionHook: ${hookState.why}`)
     : phase('verifying', names.verification);
 }
 

@@ -10,14 +10,14 @@ import type { ClusterContext } from '../../model/context.ts';
 import {
   API_PORT,
   certificateOf,
-  hostOf,
+  memberHost,
   labelsOf,
   memberNames,
   type ClusterNames,
 } from '../../../model/names.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { endSidecars, replaceJob } from '../write-jobs.ts';
-import { snapshotJob, snapshotRun, type Occasion } from './snapshot.ts';
+import { preUpgradeJob, snapshotRun, type Occasion } from './snapshot.ts';
 
 /** Starts the pre-upgrade backup, replacing an unusable one. */
 export async function takeSnapshot(
@@ -25,13 +25,13 @@ export async function takeSnapshot(
   backup: BackupSpec,
   { given, runs }: Occasion,
 ): Promise<void> {
-  await replaceJob(ctx, snapshotJob(ctx, backup, given), snapshotRun(ctx, runs)?.job);
+  await replaceJob(ctx, preUpgradeJob(ctx, backup, given), snapshotRun(ctx, runs)?.job);
 }
 
 type Hook = NonNullable<UpgradeSpec['blueGreen']['verification']['prePromotionHook']>;
 
 /** The state of the pre-promotion hook. */
-export type Verdict =
+export type HookState =
   { readonly state: 'running' | 'passed' } | { readonly state: 'failed'; readonly why: string };
 
 /**
@@ -43,7 +43,7 @@ export async function runPrePromotionHook(
   ctx: ClusterContext,
   hook: Hook,
   { names, occasion }: { readonly names: ClusterNames; readonly occasion: string },
-): Promise<Verdict> {
+): Promise<HookState> {
   const job = withDigest(hookJob(ctx, hook, names), occasion);
   const [run] = runsOf(ctx, 'verification');
   if (run === undefined || !hasSameDigest(run.job, job)) {
@@ -80,7 +80,7 @@ function hookJob({ spec }: ClusterContext, hook: Hook, names: ClusterNames): Kub
               command,
               args,
               env: [
-                { name: 'BAO_ADDR', value: `https://${hostOf(names, member)}:${API_PORT}` },
+                { name: 'BAO_ADDR', value: `https://${memberHost(names, member)}:${API_PORT}` },
                 { name: 'BAO_CACERT', value: '/var/run/openbao/ca/ca.crt' },
               ],
               securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },

@@ -5,10 +5,10 @@ import { versionOf } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
 import { imageIn } from '../../../model/server-pod.ts';
 import type { ReadContext } from '../../model/context.ts';
-import type { Mount, Mounts } from '../../model/openbao.ts';
+import type { ServerMount, Mounts } from '../../model/openbao.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { hasOtherVersion, isKnownVersion } from './known-version.ts';
-import { phase, type Phase } from './phases.ts';
+import { phase, type CurrentPhase } from './phases.ts';
 
 /**
  * Annotation of an OpenBaoCluster. With `unreadable`, an upgrade does not wait for mounts that the operator may not read; with `all`, for
@@ -28,7 +28,7 @@ const MAX_NAMES = 10;
 export async function findMountsObstacle(
   ctx: ReadContext,
   members: readonly Member[],
-): Promise<Phase | undefined> {
+): Promise<CurrentPhase | undefined> {
   const skipped = ctx.cluster.metadata.annotations?.[SKIP_MOUNT_CHECK];
   const version = versionOf(wantedImage(ctx.spec, ctx.operator.settings));
   if (skipped === 'all' || !lacksMounts(version) || !stillHasMounts(ctx, members)) return undefined;
@@ -56,15 +56,15 @@ function stillHasMounts({ cluster, sets }: ReadContext, members: readonly Member
   );
 }
 
-function needPlugins({ methods, engines }: Mounts, version: string): Phase | undefined {
-  const among = (mounts: readonly Mount[], types: ReadonlySet<string>): Mount[] =>
+function needPlugins({ methods, engines }: Mounts, version: string): CurrentPhase | undefined {
+  const among = (mounts: readonly ServerMount[], types: ReadonlySet<string>): ServerMount[] =>
     mounts.filter(({ type, isBuiltIn }) => isBuiltIn && types.has(type));
   const ending = [...among(methods, MOVED_METHODS), ...among(engines, MOVED_ENGINES)];
   const names = ending.map(({ path, type }) => `${path} (${type})`);
   return names.length === 0 ? undefined : phase('mountsNeedPlugins', version, firstNames(names, MAX_NAMES));
 }
 
-function unreadable({ forbidden, namespaces }: Mounts, version: string): Phase | undefined {
+function unreadable({ forbidden, namespaces }: Mounts, version: string): CurrentPhase | undefined {
   const names = [...forbidden, ...namespaces.map((name) => `the namespace ${name}`)];
   if (names.length === 0) return undefined;
   return phase('mountsUnreadable', version, firstNames(names, MAX_NAMES), `${SKIP_MOUNT_CHECK}=unreadable`);

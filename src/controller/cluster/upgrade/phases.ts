@@ -3,7 +3,7 @@ import type { Finding } from '../../../api/condition.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { isSameRelease, versionOf } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
-import { STEP_TIMEOUT } from '../../model/rollout.ts';
+import { STEP_TIMEOUT_MS } from '../../model/rollout.ts';
 import type { Wait } from '../choose-member.ts';
 
 /** `status.upgrade` of a cluster. */
@@ -20,14 +20,14 @@ export const UPGRADED = 'Upgraded';
  * - `snapshot`: the same, and that backup is made now
  * - `join`: new members join the old ones, and get what they need to take over
  */
-export type Action = 'replace' | 'stay' | 'pause' | 'snapshot' | 'join';
+export type PhaseAction = 'replace' | 'stay' | 'pause' | 'snapshot' | 'join';
 
 /** One row of {@link PHASES}. */
 interface Row {
   readonly reason: Reason<'Upgraded'>;
   /** `status.upgrade.phase`. */
   readonly phase: UpgradeStatus['phase'];
-  readonly does: Action;
+  readonly does: PhaseAction;
   /**
    * What leads to the next phase: a correction of the spec, without which the cluster is `Stalled`; a change in Kubernetes, which is
    * watched; or one in OpenBao, which is polled.
@@ -179,7 +179,7 @@ function failed(why: string): string {
 type Name = keyof typeof PHASES;
 
 /** The current phase of an upgrade. */
-export interface Phase extends Omit<Row, 'description'> {
+export interface CurrentPhase extends Omit<Row, 'description'> {
   readonly name: Name;
   readonly message: string;
 }
@@ -188,7 +188,7 @@ export interface Phase extends Omit<Row, 'description'> {
 export function phase<N extends Name>(
   name: N,
   ...facts: Parameters<(typeof PHASES)[N]['description']>
-): Phase {
+): CurrentPhase {
   const { description, ...row }: Row = PHASES[name];
   return { ...row, name, message: description(...facts) };
 }
@@ -213,7 +213,7 @@ export interface UpgradeFacts {
   readonly members: readonly Member[];
   readonly replicas: number;
   /** Why members do not get the new image yet. */
-  readonly phase: Phase | undefined;
+  readonly phase: CurrentPhase | undefined;
   /** What the next member waits for. */
   readonly wait: Wait | undefined;
   /** Whether it has waited for longer than any step takes. */
@@ -253,7 +253,7 @@ export function describeUpgrade(facts: UpgradeFacts): UpgradeProgress {
 
 function describePhase(
   facts: UpgradeFacts,
-  { name, reason, message, until, ...row }: Phase,
+  { name, reason, message, until, ...row }: CurrentPhase,
 ): UpgradeProgress {
   const upgraded: Finding<'Upgraded'> = { type: UPGRADED, status: 'False', reason, message };
   const findings: Finding[] = [
@@ -274,7 +274,7 @@ function replacing(facts: UpgradeFacts, renewed: number): Finding[] {
   const { wanted, members, replicas, wait, now } = facts;
   const state = `${renewed} of ${replicas} members run ${nameOf(wanted)}`;
   const isLate = ({ image, ready, since }: Member): boolean =>
-    isSameRelease(image, wanted) && !ready && now.getTime() - since.getTime() > STEP_TIMEOUT;
+    isSameRelease(image, wanted) && !ready && now.getTime() - since.getTime() > STEP_TIMEOUT_MS;
   const late = members.find(isLate);
   const stuck = late ?? members.find(({ ready, problem }) => !ready && problem !== undefined);
   if (stuck === undefined) {

@@ -8,14 +8,14 @@ import { HEARTBEATS_DIFFER } from '../../../model/image-version.ts';
 import { labelsOf, namesOf } from '../../../model/names.ts';
 import { member } from '../../testing/member.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
-import { missingHeartbeats, obstacleTo, planUpgrade, type Situation } from './plan.ts';
+import { missingHeartbeats, obstacleTo, planUpgrade, type UpgradeSituation } from './plan.ts';
 
 const [OLD, NEW, NEWEST] = ['2.4.0', '2.4.1', '2.4.2'].map((version) => `openbao/openbao:${version}`);
 const leader = member(0, { active: true });
 const broken = member(1, { image: NEW ?? '', ready: false, problem: 'ImagePullBackOff' });
 
 /** Three members that run 2.4.0 and are to run 2.4.1. */
-const judge = (more: Partial<Situation> = {}) =>
+const judge = (more: Partial<UpgradeSituation> = {}) =>
   obstacleTo({
     wanted: NEW ?? '',
     given: OLD ?? '',

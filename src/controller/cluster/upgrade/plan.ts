@@ -17,10 +17,10 @@ import { imageIn } from '../../../model/server-pod.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { foreignVolume, newerWriter } from '../../model/volumes.ts';
 import { OPERATOR_ACCESS } from '../../openbao/operator-access.ts';
-import { isUnfinished, phase, type Phase } from './phases.ts';
+import { isUnfinished, phase, type CurrentPhase } from './phases.ts';
 import { whySealFails } from './seal-obstacle.ts';
 import { nextSetNames } from './second-set.ts';
-import { findSnapshot, snapshotKey, type Snapshot } from './snapshot.ts';
+import { findSnapshot, snapshotKey, type PreUpgradeBackup } from './snapshot.ts';
 
 /** What was decided about the image of a cluster's members. */
 export interface UpgradePlan {
@@ -29,7 +29,7 @@ export interface UpgradePlan {
   /** Image that new pods get. */
   readonly image: string;
   /** Why that is not the desired one. */
-  readonly obstacle: Phase | undefined;
+  readonly obstacle: CurrentPhase | undefined;
   /** Whether a new set of members is to take over. */
   readonly bringsNewSet: boolean;
   /** Whether backups are paused, since the members change next. */
@@ -51,7 +51,7 @@ export function planUpgrade(
   ctx: ReadContext,
   members: readonly Member[],
   isSetUp: boolean,
-  mounts?: Phase,
+  mounts?: CurrentPhase,
 ): UpgradePlan {
   const { operator, spec } = ctx;
   const wanted = wantedImage(spec, operator.settings);
@@ -97,11 +97,11 @@ function imageNow(
   );
 }
 
-type PlanInput = Pick<Situation, 'wanted' | 'given' | 'members' | 'backup' | 'mounts'> & {
+type PlanInput = Pick<UpgradeSituation, 'wanted' | 'given' | 'members' | 'backup' | 'mounts'> & {
   readonly runs: readonly Run[];
 };
 
-function firstObstacle(ctx: ReadContext, input: PlanInput, isBlueGreen: boolean): Phase | undefined {
+function firstObstacle(ctx: ReadContext, input: PlanInput, isBlueGreen: boolean): CurrentPhase | undefined {
   return (
     sealObstacle(ctx, input) ??
     rotationObstacle(ctx, input) ??
@@ -113,7 +113,10 @@ function firstObstacle(ctx: ReadContext, input: PlanInput, isBlueGreen: boolean)
  * Why members keep their image: they could not unseal with the desired one.
  * @throws {Failure} `config` if they could not with the current one either, as in a new cluster
  */
-function sealObstacle({ spec }: ReadContext, { wanted, given, members }: PlanInput): Phase | undefined {
+function sealObstacle(
+  { spec }: ReadContext,
+  { wanted, given, members }: PlanInput,
+): CurrentPhase | undefined {
   const message = whySealFails(spec, wanted, members);
   if (message === undefined) return undefined;
   if (whySealFails(spec, given, members) !== undefined) throw new Failure('config', message);
@@ -123,7 +126,7 @@ function sealObstacle({ spec }: ReadContext, { wanted, given, members }: PlanInp
 function rotationObstacle(
   { operator, cluster, sets }: ReadContext,
   { wanted, given }: PlanInput,
-): Phase | undefined {
+): CurrentPhase | undefined {
   const rotation = cluster.status?.sealKeyRotation;
   const isRotating = rotation !== undefined && delaysUpgrades(rotation, operator.now());
   // Members that are down may need another registry, or their earlier version back. The rotation would wait for them.
@@ -151,7 +154,7 @@ function needsNewSet({ cluster, spec, sets }: ReadContext, { wanted, given, memb
   return spec.upgrade.strategy === 'BlueGreen' && isUp && !isSameRelease(given, wanted);
 }
 
-function obstacleToJoin(ctx: ReadContext, input: PlanInput): Phase | undefined {
+function obstacleToJoin(ctx: ReadContext, input: PlanInput): CurrentPhase | undefined {
   const { cluster, sets } = ctx;
   const { version: lastVersion, upgrade: last } = cluster.status ?? {};
   if (last?.failure?.generation === cluster.metadata.generation)
@@ -173,19 +176,19 @@ function isComing(set: Stored<StatefulSet>, wanted: string): boolean {
 }
 
 /** The operator promotes and demotes members itself, so it needs its login. */
-function lockedOut({ cluster }: ReadContext): Phase | undefined {
+function lockedOut({ cluster }: ReadContext): CurrentPhase | undefined {
   const access = findCondition(cluster.status?.conditions, OPERATOR_ACCESS);
   if (access?.status !== 'False') return undefined;
-  return { ...phase('noAccess', access.message), reason: access.reason as Phase['reason'] };
+  return { ...phase('noAccess', access.message), reason: access.reason as CurrentPhase['reason'] };
 }
 
 /** New members would start with another cluster's data, and later delete it. */
-function occupied(ctx: ReadContext): Phase | undefined {
+function occupied(ctx: ReadContext): CurrentPhase | undefined {
   const volume = foreignVolume(ctx.operator, nextSetNames(ctx));
   return volume === undefined ? undefined : phase('foreignVolume', volume);
 }
 
-function findObstacle(ctx: ReadContext, { runs, ...input }: PlanInput): Phase | undefined {
+function findObstacle(ctx: ReadContext, { runs, ...input }: PlanInput): CurrentPhase | undefined {
   const { cluster, spec } = ctx;
   const { version: lastVersion, upgrade: last } = cluster.status ?? {};
   const target = spec.upgrade.preUpgradeSnapshot ? spec.backup : undefined;
@@ -199,7 +202,7 @@ function findObstacle(ctx: ReadContext, { runs, ...input }: PlanInput): Phase | 
 }
 
 /** What decides whether an upgrade may begin. */
-export interface Situation {
+export interface UpgradeSituation {
   /** Image that the spec asks for. */
   readonly wanted: string;
   /** Image that new pods get. */
@@ -209,17 +212,17 @@ export interface Situation {
   /** Version that all members ran when they were ready the last time. */
   readonly lastVersion: string | undefined;
   /** Undefined where none is wanted. */
-  readonly snapshot: Snapshot | undefined;
+  readonly snapshot: PreUpgradeBackup | undefined;
   /** Whether the upgrade before this one, which has never ended, began with a snapshot. */
   readonly hasSnapshot: boolean;
   /** A backup that is being made now, by the name of its Job. */
   readonly backup: string | undefined;
   /** Why the mounts in OpenBao do not allow the desired image. */
-  readonly mounts: Phase | undefined;
+  readonly mounts: CurrentPhase | undefined;
 }
 
 /** Why new pods cannot get the desired image yet. */
-export function obstacleTo(situation: Situation): Phase | undefined {
+export function obstacleTo(situation: UpgradeSituation): CurrentPhase | undefined {
   const { wanted, given, members } = situation;
   const leader = members.find(({ active }) => active);
   // The image is already in use, or still leads: no newer version has written the data.
@@ -232,34 +235,34 @@ export function obstacleTo(situation: Situation): Phase | undefined {
 }
 
 /** What shows from which version to which an upgrade leads. */
-type Change = Pick<Situation, 'wanted' | 'members' | 'lastVersion'>;
+type Change = Pick<UpgradeSituation, 'wanted' | 'members' | 'lastVersion'>;
 
 function versionsOf({ wanted, members, lastVersion }: Change) {
   return { version: members.find(({ active }) => active)?.version ?? lastVersion, next: versionOf(wanted) };
 }
 
 /** Why a version may not be the next one: an older one may not read what the last one has written. */
-function downgrade(change: Change): Phase | undefined {
+function downgrade(change: Change): CurrentPhase | undefined {
   const { version, next } = versionsOf(change);
   return isOlder(next, version) ? phase('downgrade', version ?? '', next ?? '') : undefined;
 }
 
 /** Why new members could not take over from those that lead: without heartbeats they never get their votes. */
-export function missingHeartbeats(change: Change): Phase | undefined {
+export function missingHeartbeats(change: Change): CurrentPhase | undefined {
   const { version, next } = versionsOf(change);
   if (haveCompatibleHeartbeats(version, next)) return undefined;
   return phase('noHeartbeats', version ?? '', next ?? '', HEARTBEATS_DIFFER.until);
 }
 
 /** Without a leader no snapshot can be made, but that must not keep a cluster down. */
-function leaderless(situation: Situation): Phase | undefined {
+function leaderless(situation: UpgradeSituation): CurrentPhase | undefined {
   const { wanted, members, lastVersion, snapshot, hasSnapshot } = situation;
   const isDown = members.every(({ ready }) => !ready);
   const goesBack = lastVersion !== undefined && versionOf(wanted) === lastVersion;
   return snapshot === undefined || (isDown && (hasSnapshot || goesBack)) ? undefined : phase('noLeader');
 }
 
-function unwell({ given, members, replicas }: Situation): Phase | undefined {
+function unwell({ given, members, replicas }: UpgradeSituation): CurrentPhase | undefined {
   // A stuck upgrade may be superseded by another, which also replaces its broken member.
   const isHalfDone = members.some(({ image }) => !isSameRelease(image, given));
   const well = members.filter(({ ready, leaving }) => ready && !leaving).length;
@@ -269,7 +272,10 @@ function unwell({ given, members, replicas }: Situation): Phase | undefined {
   return phase('membersMissing', `${well} of ${replicas}`, which);
 }
 
-function withoutSnapshot(snapshot: Snapshot | undefined, backup: string | undefined): Phase | undefined {
+function withoutSnapshot(
+  snapshot: PreUpgradeBackup | undefined,
+  backup: string | undefined,
+): CurrentPhase | undefined {
   if (snapshot === undefined || snapshot.state === 'verified') return undefined;
   const isDue = snapshot.state === 'due' || (snapshot.state === 'failed' && snapshot.isRetryDue);
   if (isDue && backup !== undefined) return phase('otherBackup', backup);

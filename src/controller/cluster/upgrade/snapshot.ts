@@ -12,15 +12,15 @@ import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { executorInput } from '../backup/objects.ts';
 
 /** The state of the pre-upgrade backup. */
-export type Snapshot =
+export type PreUpgradeBackup =
   | { readonly state: 'due' | 'running' | 'verified' }
   /** `isRetryDue`: whether it is time for another try. */
   | { readonly state: 'failed'; readonly why: string; readonly isRetryDue: boolean };
 
 /** Milliseconds for which a snapshot is recent enough to start the upgrade. It allows for a restart of the operator. */
-const FRESH = 3 * 60_000;
+const FRESH_MS = 3 * 60_000;
 /** Milliseconds after which one that failed is tried again; doubled with each failure, up to {@link LONGEST_RETRY_INTERVAL}. */
-const RETRY_INTERVAL = 15_000;
+const RETRY_INTERVAL_MS = 15_000;
 const LONGEST_RETRY_INTERVAL = 5 * 60_000;
 
 /** What a snapshot is made for. */
@@ -32,20 +32,25 @@ export interface Occasion {
 }
 
 /** The state of the pre-upgrade backup. One that is old, or was made for another upgrade, does not count. */
-export function findSnapshot(ctx: ReadContext, backup: BackupSpec, { given, runs }: Occasion): Snapshot {
+export function findSnapshot(
+  ctx: ReadContext,
+  backup: BackupSpec,
+  { given, runs }: Occasion,
+): PreUpgradeBackup {
   const run = snapshotRun(ctx, runs);
-  if (run === undefined || !hasSameDigest(run.job, snapshotJob(ctx, backup, given))) return { state: 'due' };
+  if (run === undefined || !hasSameDigest(run.job, preUpgradeJob(ctx, backup, given)))
+    return { state: 'due' };
   const { outcome } = run;
   if (outcome === undefined) return { state: 'running' };
   const age = ctx.operator.now().getTime() - outcome.ended.getTime();
-  if (hasBackup(outcome)) return { state: age < FRESH ? 'verified' : 'due' };
+  if (hasBackup(outcome)) return { state: age < FRESH_MS ? 'verified' : 'due' };
   const why = outcome.failure === undefined ? 'the reason is not known' : sentence(outcome.failure);
   return { state: 'failed', why, isRetryDue: isCounted(ctx, outcome) && age >= retryDelay(ctx) };
 }
 
 function retryDelay({ cluster }: ReadContext): number {
   const failures = cluster.status?.backup?.consecutiveFailures ?? 1;
-  return Math.min(RETRY_INTERVAL * 2 ** (failures - 1), LONGEST_RETRY_INTERVAL);
+  return Math.min(RETRY_INTERVAL_MS * 2 ** (failures - 1), LONGEST_RETRY_INTERVAL);
 }
 
 /** Key of the last snapshot that was made before an upgrade, as long as its Job is there. */
@@ -62,7 +67,7 @@ export function snapshotRun({ names }: ReadContext, runs: readonly Run[]): Run |
  * The Job that makes the pre-upgrade backup.
  * @param given image of the members before the upgrade
  */
-export function snapshotJob(ctx: ReadContext, backup: BackupSpec, given: string): KubeManifest<Job> {
+export function preUpgradeJob(ctx: ReadContext, backup: BackupSpec, given: string): KubeManifest<Job> {
   const { names } = ctx;
   const job = {
     metadata: {

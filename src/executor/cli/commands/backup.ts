@@ -5,7 +5,7 @@ import { joinWords, note, sentences, toned, warning, words, type Words } from '.
 import { nameOf } from '../../../archive/backup-names.ts';
 import { addTokenRepair } from '../../../openbao/token.ts';
 import { shortId } from '../../../archive/short-id.ts';
-import { kindOf } from '../../config/backup-kind.ts';
+import { backupKindOf } from '../../config/backup-kind.ts';
 import { locationOf, openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { loginCredentials } from '../../config/server-login.ts';
@@ -70,7 +70,7 @@ export const backupCommand: Command = {
   ],
   run: async ({ settings, invalidRules, flags, isTerminal, env, version, now, log, progress, signal }) => {
     const cluster = clusterAccess(settings, { env, log });
-    const kind = kindOf(settings);
+    const kind = backupKindOf(settings);
     const policy = policyOf(settings);
     const credentials = () => loginCredentials(settings, env);
     // Fail early if the cluster's name or the credentials are missing.

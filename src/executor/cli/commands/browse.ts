@@ -5,7 +5,7 @@ import { listNames } from '../../inspect/list-names.ts';
 import { LATEST } from '../../repository/select.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { factsOf } from '../backup-source.ts';
+import { readBackupFacts } from '../backup-source.ts';
 import { LOCATION_SETTINGS, OPEN_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { ifUnloadable, withBackup } from '../with-backup.ts';
 
@@ -52,7 +52,7 @@ export const browseCommand: Command = {
     const opener = backupOpener(input);
     const wanted = typeof options.backup === 'string' ? options.backup : LATEST;
     const result = await withBackup({ ...input, argument: wanted }, async (selected, reader, source) => {
-      const facts = await factsOf(source, selected, signal);
+      const facts = await readBackupFacts(source, selected, signal);
       const listed = await opener
         .open({ facts, reader }, scope, (backup) => listNames(backup, scope))
         .catch(ifUnloadable(source, input));

@@ -4,16 +4,16 @@ import { manifestKey, parseObjectKey } from '../../../archive/keys.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { Words } from '../../../base/words.ts';
 import {
-  describeChanges,
+  describePathChanges,
   describeProgress,
   withCommands,
   type Recovery,
 } from '../../../recovery/changes/describe.ts';
-import { failureOf, refusalOf } from '../../../recovery/changes/failures.ts';
+import { changesFailure, whyUnfollowable } from '../../../recovery/changes/failures.ts';
 import { pathToFollow, PERIOD_HELP, periodOf } from '../../../recovery/changes/request.ts';
 import { flagsFor } from '../../../recovery/doubts.ts';
 import { namespaceIn } from '../../../recovery/kv-path.ts';
-import { routeThrough, type Route } from '../../operations/changes/backups.ts';
+import { routeThrough, type BackupsInRange } from '../../operations/changes/backups.ts';
 import { follow, type FollowInput } from '../../operations/changes/follow.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { backupsToTry, LATEST, type BackupQuery } from '../../repository/select.ts';
@@ -111,7 +111,7 @@ async function findRoute(
   selector: BackupQuery,
   since: Date | undefined,
   signal: AbortSignal,
-): Promise<Route> {
+): Promise<BackupsInRange> {
   const { wanted, now } = selector;
   for await (const { manifest: last } of backupsToTry(
     repository,
@@ -129,11 +129,11 @@ async function findRoute(
 }
 
 function present(followed: Followed, input: CommandInput): CommandResult {
-  const refusal = refusalOf(followed);
+  const refusal = whyUnfollowable(followed);
   if (refusal !== undefined) throw refusal;
   const changes = withCommands(followed.result, (recovery) => commandFor(recovery, input));
-  const failure = failureOf(changes);
-  return { data: { changes }, text: describeChanges(changes), ...(failure && { failure }) };
+  const failure = changesFailure(changes);
+  return { data: { changes }, text: describePathChanges(changes), ...(failure && { failure }) };
 }
 
 /** The user's command line, as one of `recover`. */

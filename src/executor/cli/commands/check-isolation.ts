@@ -4,7 +4,7 @@ import { openRepository } from '../../config/repository.ts';
 import { STORE_SETTINGS, type Command } from '../command.ts';
 
 /** Milliseconds that a NetworkPolicy may need to take effect for a new pod. */
-const GRACE = 10_000;
+const GRACE_MS = 10_000;
 const POLL = 1_000;
 /** An object that need not exist. */
 const ANY_KEY = 'isolation';
@@ -25,7 +25,7 @@ export const checkIsolationCommand: Command = {
     },
   ],
   run: async ({ settings, signal }) => {
-    const deadline = performance.now() + GRACE;
+    const deadline = performance.now() + GRACE_MS;
     for (;;) {
       // A new connection each time: one that is open already may outlast a new NetworkPolicy.
       await using repository = await openRepository(settings);

@@ -15,7 +15,7 @@ import { clusterAccess } from '../../config/server.ts';
 import { ARCHIVE_FIX } from '../../maintenance/maintenance.ts';
 import { checkServer } from '../../operations/check/server.ts';
 import { checkStore, type StoreCheck } from '../../operations/check/store.ts';
-import { findingOf, type Finding } from '../../operations/check/finding.ts';
+import { findingOf, type CheckFinding } from '../../operations/check/finding.ts';
 import { smallestPolicies } from '../../operations/check/iam-policy.ts';
 import { describeFolderChanges } from '../../repository/lost-backups.ts';
 import { CHECK_METRICS } from '../backup-metrics.ts';
@@ -106,14 +106,14 @@ export const checkCommand: Command = {
 };
 
 /** In a Job these are warnings: the operator would take a failure for a refused login or an unusable store. */
-function inJob(finding: Finding): Finding {
+function inJob(finding: CheckFinding): CheckFinding {
   return ['seal', 'latest', 'pins', 'age', 'url'].includes(finding.check)
     ? { ...finding, optional: true }
     : finding;
 }
 
 /** A warning, since the store may be that of a copy. */
-function classFindings({ storageClass = '' }: Settings): Finding[] {
+function classFindings({ storageClass = '' }: Settings): CheckFinding[] {
   if (!isArchiveClass(storageClass)) return [];
   const message = `${storageClass} is an archive class: copy works with it, but each backup ends with an error`;
   return findingOf(
@@ -130,7 +130,7 @@ function reportFinding({
   optional,
   description,
   failure,
-}: Finding): Unworded<ReportedFinding> {
+}: CheckFinding): Unworded<ReportedFinding> {
   const what = `${side === 'server' ? 'OpenBao' : side}: ${check === 'leader' ? 'active server' : check}`;
   return {
     side,

@@ -8,7 +8,7 @@ import type { BackupToOpen } from '../../operations/open-backup.ts';
 import { LATEST } from '../../repository/select.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { factsOf, isFile, openSource, selectFrom, type BackupSource } from '../backup-source.ts';
+import { readBackupFacts, isFile, openSource, selectFrom, type BackupSource } from '../backup-source.ts';
 import {
   LOCATION_SETTINGS,
   OPEN_SETTINGS,
@@ -104,5 +104,8 @@ async function againstLive(input: CommandInput): Promise<CommandResult> {
 }
 
 async function backupIn(source: BackupSource, signal: AbortSignal): Promise<BackupToOpen> {
-  return { facts: await factsOf(source, await selectFrom(source, signal), signal), reader: source.reader };
+  return {
+    facts: await readBackupFacts(source, await selectFrom(source, signal), signal),
+    reader: source.reader,
+  };
 }

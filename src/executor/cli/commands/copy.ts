@@ -3,8 +3,8 @@ import { asFailure, Failure } from '../../../base/failure.ts';
 import { formatBytes } from '../../../base/units.ts';
 import { joinWords, note, paragraph, sentences, warning, words, type Words } from '../../../base/words.ts';
 import { backupLines, type BackupLine } from '../backup-lines.ts';
-import { nameOf, problemOf } from '../../../archive/backup-names.ts';
-import { destinationOf, inDestination } from '../../config/destination.ts';
+import { nameOf, objectProblem } from '../../../archive/backup-names.ts';
+import { destinationOf, withDestinationSettings } from '../../config/destination.ts';
 import { openRepository } from '../../config/repository.ts';
 import { ambiguousAges, policyOf } from '../../config/retention.ts';
 import { copyBackups, type CopyResult } from '../../operations/copy/copy.ts';
@@ -55,7 +55,7 @@ export const copyCommand: Command = {
     const dryRun = options.dryRun === true;
     await using source = await openRepository(settings);
     await using destination = await openRepository(to).catch((error: unknown) => {
-      throw inDestination(asFailure(error));
+      throw withDestinationSettings(asFailure(error));
     });
     // The listings come before the timer that does this for all commands.
     limitYoungGeneration();
@@ -116,7 +116,7 @@ function skippedFailure({ skipped }: CopyResult): Failure | undefined {
   const fix =
     'Make a new backup, or replace the damaged one in the source. Once the copy has a later backup, the next run succeeds. ' +
     'If later backups lack data of the damaged one, that loss must be accepted too.';
-  return new Failure(cause.code, words`${key}${more} could not be copied: ${problemOf(cause, key)}`, {
+  return new Failure(cause.code, words`${key}${more} could not be copied: ${objectProblem(cause, key)}`, {
     hint: sentences(
       'All others were copied.',
       isDamage(cause) && cause.code !== 'object-archived' ? fix : cause.hintWords,
@@ -128,7 +128,7 @@ function skippedFailure({ skipped }: CopyResult): Failure | undefined {
 function linesOf(done: CopyResult, dryRun: boolean, line: BackupLine): Words[] {
   return [
     ...done.copied.map((key) => line(dryRun ? 'would copy' : 'copied and verified', key)),
-    ...[...done.skipped].map(([key, failure]) => line('not copied', key, problemOf(failure, key))),
+    ...[...done.skipped].map(([key, failure]) => line('not copied', key, objectProblem(failure, key))),
     ...done.deleted.map((key) => line(dryRun ? 'would delete' : 'deleted by retention', key)),
     ...done.notes.map((each) => note(each)),
   ];

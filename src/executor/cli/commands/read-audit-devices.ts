@@ -3,7 +3,7 @@ import { about } from '../../../archive/backup-names.ts';
 import { Failure } from '../../../base/failure.ts';
 import { backupOpener } from '../backup-opener.ts';
 import { BACKUP_ARGUMENT, LATEST_SETTINGS } from '../backup-selector.ts';
-import { factsOf, openSource, selectFrom } from '../backup-source.ts';
+import { readBackupFacts, openSource, selectFrom } from '../backup-source.ts';
 import { LOCATION_SETTINGS, OPEN_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 
 /** `read-audit-devices`: reports the audit devices of a backup, from its beginning. */
@@ -24,7 +24,7 @@ export const readAuditDevicesCommand: Command = {
     const { signal } = input;
     const opener = backupOpener(input);
     await using source = await openSource(input);
-    const facts = await factsOf(source, await selectFrom(source, signal), signal);
+    const facts = await readBackupFacts(source, await selectFrom(source, signal), signal);
     const { auditDevices } = await opener.tryKeys({ facts, reader: source.reader });
     if (auditDevices === undefined)
       throw new Failure('rehearsal-failed', about(facts.key, 'has audit devices that a sandbox cannot read'));

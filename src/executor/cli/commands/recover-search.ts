@@ -11,10 +11,10 @@ import type { CommandInput } from '../command.ts';
 import { ifUnloadable } from '../with-backup.ts';
 
 /** Looks for a path from the root namespace: in one backup, or else in those that the flags select. */
-export type Search = (path: string, backup?: string) => Promise<Found>;
+export type PathSearch = (path: string, backup?: string) => Promise<Found>;
 
 /** The search of a command line. */
-export function searchOf(input: CommandInput, opener: BackupOpener): Search {
+export function searchOf(input: CommandInput, opener: BackupOpener): PathSearch {
   return (path, backup) => {
     const only = backup === undefined ? {} : { backup, before: undefined, fallback: undefined };
     return searchSource({ ...input, options: { ...input.options, ...only } }, opener, path);

@@ -5,7 +5,7 @@ import { doubtAboutSecret } from '../../../recovery/doubts.ts';
 import { describeWriteBack, toFlag } from '../../../recovery/kv-commands.ts';
 import { namespaceIn } from '../../../recovery/kv-path.ts';
 import { writeVersion } from '../../../recovery/recover-secret.ts';
-import { chooseVersion, describeSecret, warningsAbout } from '../../../recovery/versions.ts';
+import { chooseVersion, describeSecret, warningsAboutVersions } from '../../../recovery/versions.ts';
 import type { CommandResult } from '../command.ts';
 import type { RecoverRun } from './recover-run.ts';
 
@@ -16,7 +16,7 @@ export async function runRecoverSecret(
 ): Promise<CommandResult> {
   const { file } = options;
   const version = chooseVersion(secret, options.secretVersion);
-  const notes = warningsAbout(secret);
+  const notes = warningsAboutVersions(secret);
   const data = { recovered: { key: secret.backup }, ...(notes.length > 0 && { notes }) };
   const shown = describeSecret(secret);
   const failure = doubtAboutSecret(secret, options, commandFor);

@@ -18,7 +18,7 @@ import {
   type CommandResult,
 } from '../command.ts';
 import { runRecoverFolder } from './recover-folder.ts';
-import { searchOf, type Search } from './recover-search.ts';
+import { searchOf, type PathSearch } from './recover-search.ts';
 import { runRecoverSecret } from './recover-secret.ts';
 
 /** `recover`: gets secrets or other items out of a backup. */
@@ -146,7 +146,7 @@ function repeated(input: CommandInput): CommandFor {
  */
 export async function runRecover(
   input: CommandInput,
-  search: Search,
+  search: PathSearch,
   commandFor = flagsFor,
 ): Promise<CommandResult> {
   const { argument, options, env } = input;

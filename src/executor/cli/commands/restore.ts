@@ -14,7 +14,7 @@ import { readSideAndKeys } from '../../inspect/snapshot-facts.ts';
 import { makeBackup } from '../../operations/backup/backup.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { factsOf, type BackupSource } from '../backup-source.ts';
+import { readBackupFacts, type BackupSource } from '../backup-source.ts';
 import {
   LOCATION_SETTINGS,
   OPEN_SETTINGS,
@@ -107,7 +107,7 @@ export const restoreCommand: Command = {
     const use: Parameters<typeof withBackup>[1] = async (backup, repository, source) => {
       await using resources = new AsyncDisposableStack();
       const destination = await destinationOf(input, source, backup.key, resources);
-      const facts = await factsOf(source, backup, signal);
+      const facts = await readBackupFacts(source, backup, signal);
       const restore = {
         cluster,
         credentials,

@@ -5,10 +5,10 @@ import { Failure } from '../../../base/failure.ts';
 import { LATEST } from '../../repository/select.ts';
 import { verifyAll } from '../../operations/verify/all.ts';
 import { backupLines } from '../backup-lines.ts';
-import { problemOf } from '../../../archive/backup-names.ts';
+import { objectProblem } from '../../../archive/backup-names.ts';
 import { requireDescribed } from '../../../archive/manifest.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { factsOf, openSource } from '../backup-source.ts';
+import { readBackupFacts, openSource } from '../backup-source.ts';
 import {
   LOCATION_SETTINGS,
   STORE_SETTINGS,
@@ -18,7 +18,7 @@ import {
 } from '../command.ts';
 import { readBackupSide } from '../../inspect/snapshot-facts.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../../operations/check/root-key.ts';
-import { isFailed, verifyStored, type Verdict } from '../../operations/verify/stored.ts';
+import { isFailed, verifyStored, type VerifyResult } from '../../operations/verify/stored.ts';
 import { reportingUnused } from '../unused-location.ts';
 import { withBackup } from '../with-backup.ts';
 
@@ -62,7 +62,7 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
     );
     const rootSealKeyId = rootSealKeyOf(archive);
     const { version, ...side } = await readBackupSide(
-      await factsOf(source, backup, input.signal),
+      await readBackupFacts(source, backup, input.signal),
       reader,
       input.signal,
     );
@@ -93,7 +93,7 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
   });
 }
 
-const LABELS: Readonly<Record<Verdict['result'], Words>> = {
+const LABELS: Readonly<Record<VerifyResult['result'], Words>> = {
   verified: toned('good', 'ok     '),
   damaged: toned('bad', 'FAILED '),
   unreadable: toned('bad', 'FAILED '),
@@ -110,17 +110,17 @@ async function verifyEvery(input: CommandInput): Promise<CommandResult> {
   if (argument !== LATEST || options.before !== undefined || options.withoutManifest === true) throw refusal;
   await using source = await openSource(input);
   if (source.repository === undefined) throw refusal;
-  const { verdicts, failure } = await verifyAll(source.repository, now(), input);
-  const verified = verdicts.filter(({ result }) => result === 'verified').length;
+  const { results, failure } = await verifyAll(source.repository, now(), input);
+  const verified = results.filter(({ result }) => result === 'verified').length;
   const line = backupLines(input.isTerminal);
-  const lineOf = ({ key, result, failure: cause }: Verdict): Words =>
-    line(LABELS[result], key, cause && problemOf(cause, key));
+  const lineOf = ({ key, result, failure: cause }: VerifyResult): Words =>
+    line(LABELS[result], key, cause && objectProblem(cause, key));
   return {
     data: {
-      results: verdicts.map(({ key, result, failure }) => ({ key, result, message: failure?.words })),
+      results: results.map(({ key, result, failure }) => ({ key, result, message: failure?.words })),
     },
-    brief: joinWords(verdicts.filter(isFailed).map(lineOf), '\n'),
-    text: joinWords([...verdicts.map(lineOf), `Verified ${verified} of ${verdicts.length} backups.`], '\n'),
+    brief: joinWords(results.filter(isFailed).map(lineOf), '\n'),
+    text: joinWords([...results.map(lineOf), `Verified ${verified} of ${results.length} backups.`], '\n'),
     ...(failure !== undefined && { failure }),
   };
 }

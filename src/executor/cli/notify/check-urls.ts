@@ -1,7 +1,7 @@
 import { NOTIFY_VARIABLES, type NotifyingCommand } from '../../../api/notify.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { byPlace, words } from '../../../base/words.ts';
-import { findingOf, runCheck, type Finding } from '../../operations/check/finding.ts';
+import { findingOf, runCheck, type CheckFinding } from '../../operations/check/finding.ts';
 import { testFailure, type NotifiedRun } from './message.ts';
 import { deliver, urlFailure, urlsOf } from './notify.ts';
 
@@ -15,7 +15,7 @@ const TEST = { side: 'notification', check: 'test', optional: false } as const;
 export async function checkUrls(
   { settings, env }: Pick<NotifiedRun, 'settings' | 'env'>,
   sendsTest: boolean,
-): Promise<Finding[]> {
+): Promise<CheckFinding[]> {
   const findings = COMMANDS.flatMap((command) =>
     (['success', 'failure'] as const).flatMap((status) => {
       const { failure, isDoubt = false } = urlFailure(command, status, env) ?? {};

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { ReportedResult } from '../../../api/report.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { describeRun, isScheduled, wasCancelled, type NotifiedRun } from './message.ts';
-import { requestFor } from './request.ts';
+import { notificationRequest } from './request.ts';
 
 function runOf(result: object, settings: Settings = {}, more: Partial<NotifiedRun> = {}): NotifiedRun {
   const report = { version: 1, command: 'backup', ok: true, ...(result as ReportedResult) } as const;
@@ -73,14 +73,14 @@ describe('the request', () => {
 
   test('for Slack has a text in which the words of a server stay text', () => {
     const url = 'https://hooks.slack.com/services/T0/B0/x';
-    expect(JSON.parse(requestFor(url, failure, url).body ?? '')).toMatchObject({
+    expect(JSON.parse(notificationRequest(url, failure, url).body ?? '')).toMatchObject({
       text: 'OpenBao backup of default/bao failed: &lt;!channel&gt; &amp; "x" (store-failed)',
     });
   });
 
   test('for Uptime Kuma has status and text in the query, whatever the URL had', () => {
     const offered = 'https://kuma.example.com/api/push/token?status=up&msg=OK&ping=';
-    const { url, body } = requestFor(offered, failure, offered);
+    const { url, body } = notificationRequest(offered, failure, offered);
     expect([body, [...url.searchParams]]).toEqual([
       undefined,
       [
@@ -89,9 +89,9 @@ describe('the request', () => {
         ['ping', ''],
       ],
     ]);
-    expect(requestFor(offered, describeRun(runOf({ backup })), offered).url.searchParams.get('status')).toBe(
-      'up',
-    );
+    expect(
+      notificationRequest(offered, describeRun(runOf({ backup })), offered).url.searchParams.get('status'),
+    ).toBe('up');
   });
 
   test.each([
@@ -99,7 +99,9 @@ describe('the request', () => {
     ['https://checks.example.com/ping/key/bao?create=1/fail', undefined],
     ['https://checks.example.com/ping/key/bao?a=b', 'https://checks.example.com/ping/key/bao?create=1'],
   ])('is refused for %s, where success goes to %s', (url, successUrl) => {
-    expect(() => requestFor(url, failure, successUrl)).toThrow('would record the failure as a success');
+    expect(() => notificationRequest(url, failure, successUrl)).toThrow(
+      'would record the failure as a success',
+    );
   });
 
   test.each<[string, unknown]>([
@@ -120,7 +122,7 @@ describe('the request', () => {
       }),
     ],
   ])('for %s has the body that it takes', (url, body) => {
-    expect(JSON.parse(requestFor(url, failure, url).body ?? '')).toEqual(body);
+    expect(JSON.parse(notificationRequest(url, failure, url).body ?? '')).toEqual(body);
   });
 
   test.each([
@@ -128,7 +130,9 @@ describe('the request', () => {
     'https://hc-ping.com/key/slug',
     `https://checks.example.com/ping/${UUID}`,
   ])('is refused if %s would record a failure as a success', (url) => {
-    expect(() => requestFor(url, failure, undefined)).toThrow('would record the failure as a success');
-    expect(requestFor(`${url}/fail`, failure, url).url.href).toBe(`${url}/fail`);
+    expect(() => notificationRequest(url, failure, undefined)).toThrow(
+      'would record the failure as a success',
+    );
+    expect(notificationRequest(`${url}/fail`, failure, url).url.href).toBe(`${url}/fail`);
   });
 });

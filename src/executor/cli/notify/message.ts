@@ -6,7 +6,7 @@ import { sentence } from '../../../base/failure.ts';
 import { formatBytes, parseDuration } from '../../../base/units.ts';
 import type { GivenFlags } from '../../config/settings.ts';
 import { predecessorAlarm } from '../../repository/predecessor.ts';
-import { compareCommand } from '../explain-hold.ts';
+import { compareCommandLine } from '../explain-hold.ts';
 
 /** A run that has ended. */
 export interface NotifiedRun {
@@ -112,7 +112,7 @@ function describeHold(held: ReportedHold, { settings, flags = {} }: NotifiedRun)
   const routine = mayBeRoutine(held) ? ` If engines are removed on purpose, set ${setting}.` : '';
   const textWith = (count: number): string => {
     const list = firstLosses(held, count);
-    const commands = backupsWithLostData(list).map((id) => compareCommand(id, held.key, settings, flags));
+    const commands = backupsWithLostData(list).map((id) => compareCommandLine(id, held.key, settings, flags));
     const paths = commands.length === 0 ? '' : ` To see the paths: ${commands.join('; ')}`;
     return `${start}. It lacks: ${lossesInOneLine(list)}.${routine}${paths}`;
   };

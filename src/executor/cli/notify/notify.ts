@@ -7,7 +7,7 @@ import {
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { sentences, warning, words, type Words } from '../../../base/words.ts';
 import { describeRun, isScheduled, wasCancelled, type Message, type NotifiedRun } from './message.ts';
-import { isAmbiguous, parseUrl, requestFor } from './request.ts';
+import { isAmbiguous, parseUrl, notificationRequest } from './request.ts';
 import { send, TIMING, type Timing } from './send.ts';
 
 /**
@@ -66,7 +66,7 @@ export async function deliver(
   timing = TIMING,
 ): Promise<void> {
   const urls = urlsOf(command, env);
-  await send(requestFor(urls[message.status], message, urls.success), env, timing);
+  await send(notificationRequest(urls[message.status], message, urls.success), env, timing);
 }
 
 /** What is wrong with a URL, as far as that shows without a request. One that is only doubtful is still called. */

@@ -30,7 +30,7 @@ const HEARTBEAT = /heartbeat|\b(ping|push|alive|check-?in|cronitor|nosnch)\b/i;
  * @param successUrl the URL for success, to detect a failure that would be recorded as one
  * @throws {Failure} `config`
  */
-export function requestFor(
+export function notificationRequest(
   address: string,
   message: Message,
   successUrl: string | undefined,

@@ -5,7 +5,7 @@ import { retry, withTimeout } from '../../../base/time.ts';
 import { formatDuration } from '../../../base/units.ts';
 import { byPlace, words } from '../../../base/words.ts';
 import { connectionProblem } from '../../../stores/common/proxy.ts';
-import { Transport } from '../../../stores/common/transport.ts';
+import { StoreTransport } from '../../../stores/common/transport.ts';
 import type { ReceiverRequest } from './request.ts';
 
 /** Milliseconds for one attempt, and before the second. */
@@ -28,7 +28,7 @@ export async function send(request: ReceiverRequest, env: NodeJS.ProcessEnv, tim
   const late = (): Failure =>
     new Failure('server-unreachable', `no response in ${formatDuration(timeout)}`, { hint: EGRESS_HINT });
   const attempt = async (): Promise<void> => {
-    const transport = new Transport({}, { credentials: {}, timeout: 2 * timeout }, env);
+    const transport = new StoreTransport({}, { credentials: {}, timeout: 2 * timeout }, env);
     try {
       requireAccepted(await withTimeout(exchange(request, transport), timeout, late));
     } catch (error) {
@@ -48,9 +48,9 @@ interface Response {
 }
 
 /** Milliseconds to wait for that piece. A response need not end. */
-const BODY_WAIT = 500;
+const BODY_WAIT_MS = 500;
 
-function exchange({ url, body }: ReceiverRequest, transport: Transport): Promise<Response> {
+function exchange({ url, body }: ReceiverRequest, transport: StoreTransport): Promise<Response> {
   const options = {
     method: body === undefined ? 'GET' : 'POST',
     agent: transport.agentFor(url),
@@ -64,7 +64,7 @@ function exchange({ url, body }: ReceiverRequest, transport: Transport): Promise
         .once('data', done)
         .once('end', done)
         .on('error', () => done());
-      setTimeout(done, BODY_WAIT).unref();
+      setTimeout(done, BODY_WAIT_MS).unref();
     });
     sent.on('error', reject).end(body);
   });
@@ -83,7 +83,7 @@ function requireAccepted({ status, start }: Response): void {
     throw new Failure('config', `it responded with a redirect (${status})`, { hint: 'Give the final URL.' });
 }
 
-function connectionFailure(error: unknown, { hostname }: URL, { proxies }: Transport): Failure {
+function connectionFailure(error: unknown, { hostname }: URL, { proxies }: StoreTransport): Failure {
   const problem = connectionProblem(error, proxies) ?? { description: 'the request failed', retryable: true };
   // Some receivers have their token in the host name.
   const description = problem.description.replaceAll(hostname, 'its host');

@@ -6,7 +6,7 @@ import { joinWords, note, warning, type Words } from '../../../base/words.ts';
 import { hasStore } from '../../config/repository.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../../operations/check/root-key.ts';
 import { absenteeWarnings } from '../../operations/restore/absentees.ts';
-import { cloneWarning, describePlan, type RestorePlan } from '../../operations/restore/plan.ts';
+import { cloneWarning, describeRestorePlan, type RestorePlan } from '../../operations/restore/plan.ts';
 import {
   planRestore,
   requirePermission,
@@ -28,7 +28,7 @@ export interface Prepared {
 /** The plan, to read before agreeing. */
 export function planText(input: CommandInput, prepared: Prepared): Words {
   const { plan, trial } = prepared;
-  return describePlan(
+  return describeRestorePlan(
     plan,
     { undo: undoOf(input), tried: trial.words, audit: auditOf(prepared) },
     input.now(),

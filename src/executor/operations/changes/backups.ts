@@ -1,6 +1,6 @@
 /** Which backups `changes` goes through. */
 import type { UnreadBackup } from '../../../api/changes.ts';
-import { problemOf } from '../../../archive/backup-names.ts';
+import { objectProblem } from '../../../archive/backup-names.ts';
 import { parseObjectKey } from '../../../archive/keys.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { wasTest } from '../../../history/earlier-releases.ts';
@@ -28,7 +28,7 @@ export interface Stop {
 }
 
 /** The backups of one cluster in a period. */
-export interface Route {
+export interface BackupsInRange {
   /** The oldest first. */
   readonly stops: readonly Stop[];
   /** Those that the listing already shows to be unusable. */
@@ -47,7 +47,7 @@ export interface RouteQuery {
 }
 
 /** The backups of a period, also the pre-restore ones, and the last one before it: a change shows only against that. */
-export function routeThrough(catalogue: Catalogue, query: RouteQuery): Route {
+export function routeThrough(catalogue: Catalogue, query: RouteQuery): BackupsInRange {
   const { last, since, before, now } = query;
   const endsInTime = (time: Date): boolean => before === undefined || time < before;
   const listed = catalogue.backups.filter(
@@ -74,7 +74,7 @@ export function routeThrough(catalogue: Catalogue, query: RouteQuery): Route {
       const isOwn = clusterId !== undefined && last.cluster.id.startsWith(clusterId) && each.key !== last.key;
       return isOwn && beginsInTime(time) && endsInTime(time) && !mayBeRunning(each, now);
     })
-    .map(({ key, failure }) => ({ backup: key, code: failure.code, problem: problemOf(failure, key) }));
+    .map(({ key, failure }) => ({ backup: key, code: failure.code, problem: objectProblem(failure, key) }));
   const members = new Set(own);
   const other = listed.findLast(
     (each) => each.kind !== 'pre-restore' && !members.has(each) && beginsInTime(each.started),

@@ -1,19 +1,19 @@
 /** Reads one path in backup after backup. */
 import { isDeepStrictEqual } from 'node:util';
 import type { ChangesProgress, Followed, UnreadBackup } from '../../../api/changes.ts';
-import { problemOf, withKey } from '../../../archive/backup-names.ts';
+import { objectProblem, withKey } from '../../../archive/backup-names.ts';
 import { UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
 import { asFailure, type Failure, type FailureCode } from '../../../base/failure.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
-import { sight, type Sighting } from '../../inspect/sighting.ts';
+import { sight, type PathSighting } from '../../inspect/sighting.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { WithBackup } from '../open-backup.ts';
-import type { Route, Stop } from './backups.ts';
+import type { BackupsInRange, Stop } from './backups.ts';
 import { changesIn, type Seen } from './timeline.ts';
 
 /** What following a path works with. */
 export interface FollowInput {
-  readonly route: Route;
+  readonly route: BackupsInRange;
   readonly since?: Date | undefined;
   readonly withBackup: WithBackup;
   /** Whether retention has deleted a backup since the listing. */
@@ -63,7 +63,7 @@ export async function follow(input: FollowInput, path: string): Promise<Followed
 }
 
 /** Where the backups have the path. If none has, where the last one would have it. */
-function placesOf(sightings: readonly Sighting[]): Pick<Followed, 'locations' | 'readPaths'> {
+function placesOf(sightings: readonly PathSighting[]): Pick<Followed, 'locations' | 'readPaths'> {
   const found = sightings.filter(({ versions }) => versions.length > 0);
   const served = sightings.filter(({ location, readPath }) => location ?? readPath);
   const places = found.length > 0 ? found : served.slice(-1);
@@ -78,12 +78,12 @@ function placesOf(sightings: readonly Sighting[]): Pick<Followed, 'locations' | 
 class PathReader {
   readonly unread: UnreadBackup[] = [];
   /** Set if the newest backup with a mount at the path shows that it cannot be followed. */
-  refusal: Sighting['refusal'];
+  refusal: PathSighting['refusal'];
   readonly #input: FollowInput;
   readonly #path: string;
   /** By their JSON. */
   readonly #values = new Map<string, Values>();
-  #last: Sighting | undefined;
+  #last: PathSighting | undefined;
   #hasOpened = false;
   #mayExist = false;
 
@@ -93,7 +93,7 @@ class PathReader {
   }
 
   /** Undefined if the backup does not show whether it has the path. */
-  async read({ manifest }: Stop): Promise<Sighting | undefined> {
+  async read({ manifest }: Stop): Promise<PathSighting | undefined> {
     const path = this.#path;
     const found = await this.#input
       .withBackup(manifest, { kind: 'secret', path }, (backup) => {
@@ -130,7 +130,7 @@ class PathReader {
       this.#input.onNotOpened?.(failure);
     }
     if (failure.code === 'object-missing' && (await this.#input.isGone(key))) return undefined;
-    this.unread.push({ backup: key, code: failure.code, problem: problemOf(failure, key) });
+    this.unread.push({ backup: key, code: failure.code, problem: objectProblem(failure, key) });
     return undefined;
   }
 }

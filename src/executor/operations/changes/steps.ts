@@ -1,13 +1,13 @@
 /** What has happened to a secret or an item between two backups, as its readers saw it. */
-import type { Change, Ending } from '../../../api/changes.ts';
+import type { PathChange, Ending } from '../../../api/changes.ts';
 import { isSameTime } from '../../../recovery/kv-settings.ts';
-import type { Sighting, Version } from '../../inspect/sighting.ts';
+import type { PathSighting, Version } from '../../inspect/sighting.ts';
 
 /** When something happened. */
-export type When = Pick<Change, 'time' | 'after' | 'before'>;
+export type When = Pick<PathChange, 'time' | 'after' | 'before'>;
 
 /** From this moment readers got a version, or nothing. A step may repeat the one before. */
-export type Step =
+export type VersionChange =
   | { readonly when: When; readonly ending: Ending }
   | { readonly when: When; readonly version: Version }
   /** The numbers of versions that `max_versions` has removed before any backup had them. */
@@ -16,8 +16,8 @@ export type Step =
 /** Two backups that were read one after the other. */
 export interface Interval {
   /** Undefined for the first backup. */
-  readonly previous: Sighting | undefined;
-  readonly current: Sighting;
+  readonly previous: PathSighting | undefined;
+  readonly current: PathSighting;
   /** From the start of one to the end of the other. */
   readonly span: When;
   /** Whether an earlier backup has a version, or a restore has brought it. */
@@ -25,7 +25,7 @@ export interface Interval {
 }
 
 /** The steps of an interval, in their order. */
-export function stepsIn(interval: Interval): Step[] {
+export function stepsIn(interval: Interval): VersionChange[] {
   const { previous, current, span, isOld } = interval;
   const { versions } = current;
   const [first] = versions;
@@ -50,7 +50,7 @@ export function stepsIn(interval: Interval): Step[] {
 }
 
 /** The steps of the last version that is not new. */
-function fromBase({ previous, span }: Interval, base: Version, next: Version | undefined): Step[] {
+function fromBase({ previous, span }: Interval, base: Version, next: Version | undefined): VersionChange[] {
   const latest = previous?.versions.at(-1);
   const ends = endsOf(base, next, span);
   const when = next === undefined ? span : { ...span, before: isoTime(next.written) };
@@ -62,10 +62,10 @@ function fromBase({ previous, span }: Interval, base: Version, next: Version | u
 }
 
 /** The steps before the first version, if all are new. */
-function beforeFirst(interval: Interval, { number = 1, written }: Version, ending: Ending): Step[] {
+function beforeFirst(interval: Interval, { number = 1, written }: Version, ending: Ending): VersionChange[] {
   const { previous, current, span } = interval;
   const when = { ...span, before: isoTime(written) };
-  const missedAfter = (known = 0): Step[] =>
+  const missedAfter = (known = 0): VersionChange[] =>
     number > known + 1 ? [{ when, missed: [known + 1, number - 1] }] : [];
   const continues =
     ending !== 'unmounted' && (isUpgraded(interval) || isSameTime(previous?.created, current.created));
@@ -73,9 +73,9 @@ function beforeFirst(interval: Interval, { number = 1, written }: Version, endin
 }
 
 /** The deletion of a version counts only while it is the latest. Its destruction has no time. */
-function endsOf({ deleted, isDestroyed }: Version, next: Version | undefined, span: When): Step[] {
+function endsOf({ deleted, isDestroyed }: Version, next: Version | undefined, span: When): VersionChange[] {
   const wasLatest = next?.written === undefined || Date.parse(deleted ?? '') <= Date.parse(next.written);
-  const steps: Step[] = [];
+  const steps: VersionChange[] = [];
   if (deleted !== undefined && wasLatest) steps.push({ when: { time: isoTime(deleted) }, ending: 'deleted' });
   if (isDestroyed === true && next === undefined) steps.push({ when: span, ending: 'destroyed' });
   return steps;

@@ -1,14 +1,14 @@
 /** From what each backup has at a path to its changes. */
-import type { Change, ChangeSource, Ending } from '../../../api/changes.ts';
+import type { PathChange, ChangeSource, Ending } from '../../../api/changes.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { isSameValues } from '../../../recovery/kv-settings.ts';
-import type { Sighting, Version } from '../../inspect/sighting.ts';
+import type { PathSighting, Version } from '../../inspect/sighting.ts';
 import type { Stop } from './backups.ts';
-import { stepsIn, type Step, type When } from './steps.ts';
+import { stepsIn, type VersionChange, type When } from './steps.ts';
 
 /** A backup with what it has at the path; undefined if it could not be read. */
 export interface Seen extends Stop {
-  readonly sighting: Sighting | undefined;
+  readonly sighting: PathSighting | undefined;
 }
 
 /** Values, and the backup to recover them from. */
@@ -22,7 +22,7 @@ interface Kept {
  * @param backups the oldest first
  * @param since of the changes before it, only the last is listed: that is how the period began
  */
-export function changesIn(backups: readonly Seen[], since?: Date): Change[] {
+export function changesIn(backups: readonly Seen[], since?: Date): PathChange[] {
   const idOf = versionIds(backups);
   const kept = keptVersions(backups, idOf);
   const timeline = new Timeline();
@@ -93,14 +93,14 @@ function better(earlier: ChangeSource | undefined, later: ChangeSource): ChangeS
 
 /** Keeps those steps that change what readers get. */
 class Timeline {
-  readonly changes: Change[] = [];
+  readonly changes: PathChange[] = [];
   /** The position of the change that wrote the current values, or how they have ended. */
   #state: number | Ending | undefined;
   /** The last values that any backup has. */
   #last: Kept | undefined;
 
   /** @param kept the values of the step's version */
-  add(step: Step, kept: Kept | undefined): void {
+  add(step: VersionChange, kept: Kept | undefined): void {
     if ('ending' in step) this.#end(step.ending, step.when);
     else if ('missed' in step) this.#write(step.when, step.missed, undefined);
     else this.#write(step.when, [step.version.number, step.version.number], kept);
@@ -130,19 +130,22 @@ class Timeline {
 }
 
 /** Whether a write has the values of a change. Writes whose values are unknown are listed as one too. */
-function isRewrite(current: Change, fields: Change['fields']): boolean {
+function isRewrite(current: PathChange, fields: PathChange['fields']): boolean {
   if (fields === undefined || current.fields === undefined) return fields === current.fields;
   return Object.values(fields).every(({ length }) => length === 0);
 }
 
 /** @param current the change that wrote the values before, if there were any */
-function nameOfWrite(current: Change | undefined, next: Omit<Change, 'change'>): Change['change'] {
+function nameOfWrite(
+  current: PathChange | undefined,
+  next: Omit<PathChange, 'change'>,
+): PathChange['change'] {
   if (current === undefined) return (next.after ?? next.version) === undefined ? 'existed' : 'appeared';
   return current.fields === undefined || next.fields === undefined ? 'written' : 'changed';
 }
 
 /** A change whose values a version has too. */
-function rewritten(change: Change, number = 0, kept?: Kept): Change {
+function rewritten(change: PathChange, number = 0, kept?: Kept): PathChange {
   const { version = Infinity, lastVersion = version, recoverFrom } = change;
   return {
     ...change,
@@ -151,7 +154,7 @@ function rewritten(change: Change, number = 0, kept?: Kept): Change {
   };
 }
 
-function fieldsBetween(one: Kept | undefined, other: Kept): NonNullable<Change['fields']> {
+function fieldsBetween(one: Kept | undefined, other: Kept): NonNullable<PathChange['fields']> {
   const [before, after] = [new Map(Object.entries(one?.values ?? {})), new Map(Object.entries(other.values))];
   const engine = (one?.source.version ?? other.source.version) === undefined ? 1 : 2;
   const names = [...new Set([...before.keys(), ...after.keys()])].toSorted();
@@ -163,8 +166,8 @@ function fieldsBetween(one: Kept | undefined, other: Kept): NonNullable<Change['
   };
 }
 
-function changesSince(changes: readonly Change[], since: Date): Change[] {
-  const isEarlier = ({ time, before = '' }: Change): boolean => new Date(time ?? before) < since;
+function changesSince(changes: readonly PathChange[], since: Date): PathChange[] {
+  const isEarlier = ({ time, before = '' }: PathChange): boolean => new Date(time ?? before) < since;
   const start = changes.findLastIndex((each) => each.change !== 'restore' && isEarlier(each));
   return changes.filter((each, at) => at === start || !isEarlier(each));
 }

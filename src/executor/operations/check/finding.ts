@@ -4,7 +4,7 @@ import { Unlisted } from '../../repository/unlisted.ts';
 import { words, type Words } from '../../../base/words.ts';
 
 /** The result of one check. */
-export interface Finding extends Check {
+export interface CheckFinding extends Check {
   readonly ok: boolean;
   /** False if it could not be found out. That is no failure, so it is `ok` too. */
   readonly checked?: false;
@@ -34,7 +34,7 @@ export interface Check {
 }
 
 /** Runs one check; its failure becomes the finding. */
-export async function runCheck(check: Check, test: () => Promise<Words>): Promise<Finding> {
+export async function runCheck(check: Check, test: () => Promise<Words>): Promise<CheckFinding> {
   try {
     return { ...check, ok: true, description: await test() };
   } catch (error) {
@@ -46,11 +46,11 @@ export async function runCheck(check: Check, test: () => Promise<Words>): Promis
 }
 
 /** A finding about something that was seen without a test of its own; none without a failure. */
-export function findingOf(check: Check, failure: Failure | undefined): Finding[] {
+export function findingOf(check: Check, failure: Failure | undefined): CheckFinding[] {
   return failure === undefined ? [] : [{ ...check, ok: false, description: failure.words, failure }];
 }
 
 /** The finding for what could not be found out. It must not fail a run, since backups may well succeed. */
-export function notChecked({ side, check, optional }: Check, why: Words): Finding {
+export function notChecked({ side, check, optional }: Check, why: Words): CheckFinding {
   return { side, check, optional, ok: true, checked: false, description: words`not checked: ${why}` };
 }

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { describeFinding } from '../../../api/describe-finding.ts';
 import { ReplayServer, type CannedResponse } from '../../../openbao/testing/replay-server.ts';
-import type { Finding } from './finding.ts';
+import type { CheckFinding } from './finding.ts';
 import { checkServer } from './server.ts';
 
 const SNAPSHOT = 'sys/storage/raft/snapshot';
@@ -15,7 +15,7 @@ const granting = (...capabilities: string[]) => ({
 async function check(
   allowed: Readonly<Record<string, CannedResponse>>,
   { token = 's.token', seal = 'static' } = {},
-): Promise<Partial<Record<Finding['check'], Finding>> & { readonly paths: string[] }> {
+): Promise<Partial<Record<CheckFinding['check'], CheckFinding>> & { readonly paths: string[] }> {
   const responses: Record<string, CannedResponse> = {
     'sys/health': { body: { initialized: true, version: '2.4.0', cluster_id: 'one' } },
     'sys/leader': { body: { ha_enabled: true, is_self: true, raft_applied_index: 7 } },

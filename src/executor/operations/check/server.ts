@@ -7,14 +7,14 @@ import type { ClusterAccess, OpenBaoNode } from '../../../openbao/node.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot, SNAPSHOT_PATH } from '../../../openbao/snapshot.ts';
 import { openSnapshot } from '../../../openbao/snapshot-source.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
-import { notChecked, runCheck, type Check, type Finding } from './finding.ts';
+import { notChecked, runCheck, type Check, type CheckFinding } from './finding.ts';
 import { sentences, words } from '../../../base/words.ts';
 
 const serverCheck = (check: Check['check']): Check => ({ side: 'server', check, optional: false });
 
 /** The findings about OpenBao. */
 export interface ServerCheck {
-  readonly findings: readonly Finding[];
+  readonly findings: readonly CheckFinding[];
   /** Absent when no server responded. */
   readonly server?: ReportedServer | undefined;
 }
@@ -87,7 +87,7 @@ async function checkSnapshot(
   token: string,
   credentials: () => Credentials,
   signal: AbortSignal,
-): Promise<Finding> {
+): Promise<CheckFinding> {
   const finding = await runCheck(serverCheck('snapshot'), async () => {
     const mayRead = await hasCapability(leader, token, { path: SNAPSHOT_PATH, capability: 'read' }, signal);
     if (mayRead === true) return 'may be read';
@@ -110,11 +110,11 @@ async function checkSnapshot(
 const REFUSALS: readonly FailureCode[] = ['server-forbidden', 'login-refused', 'config'];
 const TOO_LONG = 'the snapshot takes too long. A backup shows whether it works';
 /** Milliseconds to wait for the first bytes of a snapshot. A large database needs minutes, but a refusal comes at once. */
-const BEGIN_BUDGET = 5_000;
+const BEGIN_BUDGET_MS = 5_000;
 
 /** Requests a snapshot, and ends the request at its first bytes. */
 async function beginSnapshot(leader: OpenBaoNode, token: string, signal: AbortSignal): Promise<void> {
-  const limits = { ...DEFAULT_SNAPSHOT_LIMITS, budget: BEGIN_BUDGET };
+  const limits = { ...DEFAULT_SNAPSHOT_LIMITS, budget: BEGIN_BUDGET_MS };
   const chunks = (await readSnapshot(leader, token, limits, signal)).chunks[Symbol.asyncIterator]();
   await chunks.next();
   await chunks.return?.();
@@ -123,17 +123,17 @@ async function beginSnapshot(leader: OpenBaoNode, token: string, signal: AbortSi
 /** Seals whose key the server has in its memory. */
 const LOCAL_SEALS = ['shamir', 'static'];
 /** Milliseconds for which the test of a seal reads. */
-const SEAL_BUDGET = 30_000;
+const SEAL_BUDGET_MS = 30_000;
 
 /** A server runs on without its KMS. Only the end of a snapshot shows whether that still signs, so one is read and discarded. */
 async function checkSeal(
   access: { readonly cluster: ClusterAccess; readonly leader: OpenBaoNode; readonly token: string },
   server: ReportedServer | undefined,
   signal: AbortSignal,
-): Promise<Finding[]> {
+): Promise<CheckFinding[]> {
   const { clusterId, sealType = 'shamir' } = server ?? {};
   if (clusterId === undefined || LOCAL_SEALS.includes(sealType)) return [];
-  const limits = { ...DEFAULT_SNAPSHOT_LIMITS, budget: SEAL_BUDGET };
+  const limits = { ...DEFAULT_SNAPSHOT_LIMITS, budget: SEAL_BUDGET_MS };
   const request = { ...access, clusterId, sealType, limits, standbys: true, log: () => undefined };
   const test = async (): Promise<string> => {
     try {

@@ -15,7 +15,7 @@ import {
   type LatestQuery,
 } from '../../../history/verdict.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { findingOf, notChecked, runCheck, type Finding } from './finding.ts';
+import { findingOf, notChecked, runCheck, type CheckFinding } from './finding.ts';
 import { sentences, words } from '../../../base/words.ts';
 import type { WouldDelete } from '../../../api/would-delete.ts';
 import { byKey } from '../../../base/paths.ts';
@@ -29,7 +29,7 @@ export interface StoreCheck extends Pick<
   ReportedResult,
   'inventory' | 'recent' | 'latest' | 'protection' | 'wouldDelete'
 > {
-  readonly findings: readonly Finding[];
+  readonly findings: readonly CheckFinding[];
   readonly verdict?: ReportedVerdict | undefined;
   /** Why a restore of `latest` is refused, besides a predecessor. */
   readonly doubts?: readonly string[];
@@ -81,7 +81,7 @@ export async function checkStore(
 }
 
 /** Retention deletes a backup once its lock has ended, so a lock is no missing permission. */
-function acceptLock(finding: Finding): Finding {
+function acceptLock(finding: CheckFinding): CheckFinding {
   if (finding.check !== 'delete' || !(finding.failure instanceof ObjectProtected)) return finding;
   return notChecked(
     finding,
@@ -89,7 +89,7 @@ function acceptLock(finding: Finding): Finding {
   );
 }
 
-function acceptMissingDelete(finding: Finding): Finding {
+function acceptMissingDelete(finding: CheckFinding): CheckFinding {
   const { side, check, optional, failure } = finding;
   if (check !== 'delete' || failure?.code !== 'store-forbidden') return finding;
   const description =
@@ -100,7 +100,7 @@ function acceptMissingDelete(finding: Finding): Finding {
 /** Some stores lock objects by rules that their S3 API does not show, as R2 does. */
 function protectionFromFindings(
   protection: StoreCheck['protection'],
-  findings: readonly Finding[],
+  findings: readonly CheckFinding[],
 ): StoreCheck['protection'] {
   const isLocked = findings.some(({ failure }) => failure instanceof ObjectProtected);
   if (!isLocked || protection?.kind !== 'nothing') return protection;
@@ -114,9 +114,9 @@ function readProtection(repository: Repository, signal: AbortSignal): Promise<St
   });
 }
 
-async function checkPermissions(repository: Repository, signal: AbortSignal): Promise<Finding[]> {
+async function checkPermissions(repository: Repository, signal: AbortSignal): Promise<CheckFinding[]> {
   const tests = repository.permissionTests(signal);
-  const findings: Finding[] = [];
+  const findings: CheckFinding[] = [];
   for (const check of PERMISSIONS) {
     const finding = await runCheck({ side: 'store', check, optional: check !== 'write' }, tests[check]);
     const consequence = finding.ok ? '' : `; without it: ${CONSEQUENCES[check]}`;
@@ -176,7 +176,7 @@ export function latestFindings(
   catalogue: Pick<Catalogue, 'unusable'>,
   latest: ListedBackup | undefined,
   unusable: string | undefined,
-): Finding[] {
+): CheckFinding[] {
   const newer = catalogue.unusable.find(({ key }) => key === unusable);
   const check = { side: 'store', check: 'latest', optional: true } as const;
   if (latest === undefined && newer !== undefined && newer.reason !== 'archived') {

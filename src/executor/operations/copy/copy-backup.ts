@@ -11,7 +11,7 @@ import { keyBelow } from './plan.ts';
 import { copySidecars, type Ends } from './records.ts';
 import { endMark } from '../verify/update-mark.ts';
 import { words, ofDestination, type Words } from '../../../base/words.ts';
-import { about, problemOf } from '../../../archive/backup-names.ts';
+import { about, objectProblem } from '../../../archive/backup-names.ts';
 
 /** What a backup is copied with. */
 export interface Transfer extends Ends {
@@ -36,7 +36,7 @@ export async function copyBackup(transfer: Transfer, backup: ListedBackup): Prom
     const isLeft = to.orphans.some((orphan) => orphan.key === key);
     if (isLeft || !(await stream(transfer, backup, key))) {
       const failure = await destination.check(manifest, 'full', signal);
-      if (failure !== undefined) return conflict(destination, key, problemOf(failure, key));
+      if (failure !== undefined) return conflict(destination, key, objectProblem(failure, key));
     }
     // The mark of an earlier, damaged copy. This one has just been verified.
     if (to.sidecars.has(sidecarKey({ key, kind: 'damaged' }))) await endMark(destination, key, signal);
@@ -76,7 +76,7 @@ async function finish(destination: Repository, manifest: BackupManifest): Promis
   } catch (error) {
     const failure = asFailure(error);
     if (failure.code !== 'not-a-backup' && failure.code !== 'object-exists') throw error;
-    return conflict(destination, manifest.key, problemOf(failure, manifest.key));
+    return conflict(destination, manifest.key, objectProblem(failure, manifest.key));
   }
 }
 

@@ -21,7 +21,7 @@ import { copyRecords, copySidecars, lacksSidecars } from './records.ts';
 import { makeRoom, previewCopy, retainCopy, type Copied, type Retained } from './retention.ts';
 import { verifyMarked } from '../verify/stored.ts';
 import { sentences, words, type Words } from '../../../base/words.ts';
-import { problemOf } from '../../../archive/backup-names.ts';
+import { objectProblem } from '../../../archive/backup-names.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
 
 /** What `copy` works with. */
@@ -72,7 +72,7 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
     ([key, failure]) => (isReportedDamage(run, key, failure) ? 'reported' : 'failed'),
   );
   for (const [key, failure] of reported)
-    notes.push(words`${key} is not copied, but later backups are: ${problemOf(failure, key)}`);
+    notes.push(words`${key} is not copied, but later backups are: ${objectProblem(failure, key)}`);
   return {
     ...retained,
     copied,
@@ -135,7 +135,7 @@ function findUnusable(run: Run): Map<string, Failure> {
   const isBroken = ({ reason }: Catalogue['unusable'][number]): boolean =>
     reason === 'damaged' || reason === 'unreadable';
   const broken = new Map(
-    to.unusable.filter(isBroken).map(({ key, failure }) => [key, problemOf(failure, key)]),
+    to.unusable.filter(isBroken).map(({ key, failure }) => [key, objectProblem(failure, key)]),
   );
   const marked = new Set(to.unusable.filter(({ mark }) => mark).map(({ key }) => key));
   const found = new Map<string, Failure>();

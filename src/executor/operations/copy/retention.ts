@@ -5,7 +5,7 @@ import type { Kept, RetentionPlan } from '../../../history/retention.ts';
 import { adoptOrphans } from '../../maintenance/adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from '../../maintenance/apply-plan.ts';
 import { planRefusal, PIN_MISSING } from '../../maintenance/refusals.ts';
-import { planFor, previewPlan, type CheckedPlan } from '../../maintenance/plan.ts';
+import { planMaintenance, previewPlan, type CheckedPlan } from '../../maintenance/plan.ts';
 import { updateIndex } from '../../maintenance/plan-checks.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { endOfAges, type Catalogue } from '../../repository/catalogue.ts';
@@ -128,7 +128,7 @@ export async function retainCopy(run: Transfer & CopyPlanning, done: Copied): Pr
   const made = madeIn(run, catalogue, copied);
   const checked = keepBackupsStillCopied(
     run,
-    await planFor({ ...run, repository, catalogue, ...(made && { made }) }),
+    await planMaintenance({ ...run, repository, catalogue, ...(made && { made }) }),
     wanted,
   );
   const deleted: string[] = [];

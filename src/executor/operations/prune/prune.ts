@@ -1,7 +1,7 @@
 import { asFailure } from '../../../base/failure.ts';
 import type { RetentionPlan } from '../../../history/retention.ts';
 import { applyPlan, isOnlyProtected } from '../../maintenance/apply-plan.ts';
-import { planFor, type Planning } from '../../maintenance/plan.ts';
+import { planMaintenance, type Planning } from '../../maintenance/plan.ts';
 import { updateIndex } from '../../maintenance/plan-checks.ts';
 import { endOfAges } from '../../repository/catalogue.ts';
 import { words, type Words } from '../../../base/words.ts';
@@ -24,7 +24,7 @@ export interface PruneResult extends RetentionPlan {
  */
 export async function prune(input: PruneInput): Promise<PruneResult> {
   const { repository, dryRun, signal } = input;
-  const checked = await planFor({ ...input, catalogue: await repository.list(signal) });
+  const checked = await planMaintenance({ ...input, catalogue: await repository.list(signal) });
   const { plan, catalogue } = checked;
   const notes = [...checked.notes];
   if (dryRun) return { ...plan, notes };

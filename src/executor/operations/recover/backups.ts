@@ -9,7 +9,7 @@ import { wasTest } from '../../../history/earlier-releases.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { backupsToTry, LATEST, type BackupQuery, type BackupToTry } from '../../repository/select.ts';
 import { words } from '../../../base/words.ts';
-import { problemOf } from '../../../archive/backup-names.ts';
+import { objectProblem } from '../../../archive/backup-names.ts';
 
 /** The selected backup, all before it if that is the latest, and then `fallback` or else those that retention keeps for their data. */
 export async function* backupsToSearch(
@@ -51,7 +51,7 @@ function warnOfOlderUnusable(
   const newest = older.at(-1);
   if (newest === undefined) return;
   const others = older.length > 1 ? `, as are ${older.length - 1} before it` : '';
-  warn?.(words`the older ${newest.key} is skipped${others}: ${problemOf(newest.failure, newest.key)}`);
+  warn?.(words`the older ${newest.key} is skipped${others}: ${objectProblem(newest.failure, newest.key)}`);
 }
 
 function keptForData(

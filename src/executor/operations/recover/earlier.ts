@@ -2,7 +2,7 @@
 import type { RecoveredSecret, RecoveredVersion } from '../../../api/recovered.ts';
 import { isSameTime, isSameValues } from '../../../recovery/kv-settings.ts';
 import type { SecretInBackup } from '../../inspect/find-secret.ts';
-import type { Absence } from '../../inspect/locate.ts';
+import type { NotInBackup } from '../../inspect/locate.ts';
 import type { ItemsInBackup } from '../../inspect/read-items.ts';
 import { lacksEngine, showsLoss } from './manifests.ts';
 import { unlessInterrupted, type BackupSearch, type Hit } from './search.ts';
@@ -58,7 +58,11 @@ async function* backupsOfSecret(
   }
 }
 
-function predates(found: SecretInBackup | ItemsInBackup | Absence, secret: Secret, wanted: number): boolean {
+function predates(
+  found: SecretInBackup | ItemsInBackup | NotInBackup,
+  secret: Secret,
+  wanted: number,
+): boolean {
   if (!('secret' in found)) return 'miss' in found && found.miss.location?.mountId === secret.mountId;
   if (!isSameSecret(found.secret, secret)) return found.secret.mountId === secret.mountId;
   return found.latest < wanted && found.secret.versions.length > 0;

@@ -7,7 +7,7 @@ import { describeUnread } from '../../../recovery/versions.ts';
 import type { SecretInBackup } from '../../inspect/find-secret.ts';
 import type { Backup, BackupSearch, Hit } from './search.ts';
 import { words } from '../../../base/words.ts';
-import { about, problemOf, withKey } from '../../../archive/backup-names.ts';
+import { about, objectProblem, withKey } from '../../../archive/backup-names.ts';
 
 /** Backups that a failure names one by one. */
 const NAMED_BACKUPS = 3;
@@ -46,7 +46,7 @@ export async function missOf(search: BackupSearch<object>, path: string): Promis
   const [first] = damaged;
   if (first !== undefined && search.misses.size === 0) {
     const [key, failure] = first;
-    throw new Failure(failure.code, about(key, words`is damaged: ${problemOf(failure, key)}`), {
+    throw new Failure(failure.code, about(key, words`is damaged: ${objectProblem(failure, key)}`), {
       hint: 'Name an older backup with --backup or --before.',
     });
   }

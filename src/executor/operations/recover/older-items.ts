@@ -2,9 +2,9 @@
 import type { RecoveredItems } from '../../../api/recovered-items.ts';
 import type { OlderBackup } from '../../../api/recovered.ts';
 import type { OpenedBackup } from '../../../archive/opened-backup.ts';
-import { kindOf } from '../../../recovery/items/kind-of.ts';
+import { itemKindOf } from '../../../recovery/items/kind-of.ts';
 import { pathInMount } from '../../../recovery/kinds/kinds.ts';
-import { isNamed, itemsIn, sourceOf } from '../../inspect/items.ts';
+import { isNamed, itemsIn, itemSourceOf } from '../../inspect/items.ts';
 import { findMount } from '../../inspect/locate.ts';
 import { isBelow, readContents, type ItemContents, type ItemsInBackup } from '../../inspect/read-items.ts';
 import { chooseToCheck } from './manifests.ts';
@@ -79,7 +79,7 @@ async function glance(
   const within = await findMount(backup, isFolder ? place.path.slice(0, -1) : place.path);
   if ('closed' in within) return undefined;
   if (!('mount' in within) || within.mount.type !== place.type) return { paths: [], created: new Map() };
-  const source = await sourceOf(backup, within.mount);
+  const source = await itemSourceOf(backup, within.mount);
   const listed = (await itemsIn(source, within.mount)).filter(
     (item) =>
       item.kind.expires !== true &&
@@ -95,7 +95,7 @@ async function glance(
 function creationTimes(place: Place, items: ItemContents['items']): Map<string, number> {
   return new Map(
     items.flatMap((item) => {
-      const time = kindOf(place, item)?.createdAt?.(item.content);
+      const time = itemKindOf(place, item)?.createdAt?.(item.content);
       return time === undefined ? [] : [[item.path, time] as const];
     }),
   );

@@ -2,7 +2,7 @@
 import type { FolderSecret, RecoveredFolder } from '../../../api/recovered-folder.ts';
 import type { OlderBackup } from '../../../api/recovered.ts';
 import { isSameTime, isSameValues } from '../../../recovery/kv-settings.ts';
-import type { Absence, Deletions } from '../../inspect/locate.ts';
+import type { NotInBackup, Deletions } from '../../inspect/locate.ts';
 import type { FolderInBackup } from '../../inspect/read-folder.ts';
 import type { ItemsInBackup } from '../../inspect/read-items.ts';
 import { chooseToCheck, findBeforeLoss, listsEngine } from './manifests.ts';
@@ -51,7 +51,7 @@ export async function findMore(search: Search, hit: Hit<FolderInBackup>): Promis
 /** Whether a backup has an engine, but not at the path that was read. */
 export function hasOtherPath(
   { manifest }: Backup,
-  found: FolderInBackup | Extract<Absence, { miss: unknown }>,
+  found: FolderInBackup | Extract<NotInBackup, { miss: unknown }>,
   mountId: string | undefined,
 ): boolean {
   const atPath = 'folder' in found ? found.folder.mountId : (found.mountId ?? found.miss.location?.mountId);

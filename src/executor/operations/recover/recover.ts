@@ -5,7 +5,7 @@ import { isKv } from '../../../api/kv-engine.ts';
 import type { OpenedBackup } from '../../../archive/opened-backup.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
 import { findSecret, type SecretInBackup } from '../../inspect/find-secret.ts';
-import { findMount, type Absence } from '../../inspect/locate.ts';
+import { findMount, type NotInBackup } from '../../inspect/locate.ts';
 import { readFolder } from '../../inspect/read-folder.ts';
 import { readItems, type ItemsInBackup } from '../../inspect/read-items.ts';
 import type { Rollback } from './discarded.ts';
@@ -23,7 +23,7 @@ type SecretHit = Hit<SecretInBackup>;
 function startSearch<T extends object>(
   input: SearchInput,
   scope: { readonly kind: 'secret' | 'folder'; readonly path: string },
-  lookInKv: (backup: OpenedBackup, path: string) => Promise<T | Absence>,
+  lookInKv: (backup: OpenedBackup, path: string) => Promise<T | NotInBackup>,
 ): Promise<BackupSearch<T | ItemsInBackup>> {
   const { kind, path } = scope;
   return BackupSearch.start<T | ItemsInBackup>(input, scope, async (backup) => {

@@ -2,7 +2,7 @@
 import { nameOf } from '../../../archive/backup-names.ts';
 import { asFailure } from '../../../base/failure.ts';
 import { warning, words } from '../../../base/words.ts';
-import { sourceOf } from '../../inspect/items.ts';
+import { itemSourceOf } from '../../inspect/items.ts';
 import { nameOfItem, readContents, type ItemContents, type ItemsInBackup } from '../../inspect/read-items.ts';
 import type { BackupSearch, Hit } from './search.ts';
 
@@ -19,7 +19,7 @@ export async function withSandboxItems(
   input.log(`opening ${nameOf(manifest.key)} in a sandbox: only a server can read its ${nouns}`);
   const more = await input
     .withBackup(manifest, { ...scope, needsApi: true }, async (backup) =>
-      readContents(await sourceOf(backup, within.mount), forSandbox),
+      readContents(await itemSourceOf(backup, within.mount), forSandbox),
     )
     .catch((error: unknown): ItemContents => {
       const cause = asFailure(error);

@@ -5,7 +5,7 @@ import { requireFolderFlags } from '../../../recovery/recover-folder.ts';
 import { describeEnd } from '../../../recovery/describe-folder.ts';
 import { doubtAboutFolder, flagsFor, withholdDoubtful } from '../../../recovery/doubts.ts';
 import { discardedNotice, outdatedFailure } from '../../../recovery/not-back.ts';
-import { warningsAbout, warningsAboutBackup } from '../../../recovery/versions.ts';
+import { warningsAboutVersions, warningsAboutBackup } from '../../../recovery/versions.ts';
 import { readFolder } from '../../inspect/read-folder.ts';
 import { LATEST } from '../../repository/select.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
@@ -270,7 +270,7 @@ test('RECOVER-5: a backup from before a loss counts as not read if another engin
 test('RECOVER-5: one secret comes with a warning if a newer backup has its engine at another path', async () => {
   const warnings = async (history: SearchInput): Promise<string[] | false> => {
     const result = await searchSecret(history, 'secret/app/a');
-    return 'secret' in result && warningsAbout(result.secret);
+    return 'secret' in result && warningsAboutVersions(result.secret);
   };
   const history = historyOf([{}, { ...FULL, isElsewhere: true }, FULL]);
   expect(await warnings(history)).toEqual([
@@ -287,7 +287,7 @@ test('RECOVER-5: values that a restore has discarded come with a warning, and fo
   };
   const warning = [expect.stringContaining(`--backup=${restored}`)];
   const one = await searchSecret(history, 'secret/app/b');
-  expect('secret' in one && warningsAbout(one.secret)).toEqual(warning);
+  expect('secret' in one && warningsAboutVersions(one.secret)).toEqual(warning);
   const found = await searchFolder(history, 'secret/app');
   if (!('folder' in found)) throw new Error('no folder');
   expect(warningsAboutBackup(found.folder)).toEqual(warning);

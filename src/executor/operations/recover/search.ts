@@ -1,19 +1,19 @@
 import type { Miss } from '../../../api/recovered.ts';
 import { asFailure, type Failure } from '../../../base/failure.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
-import { UnreadableEntry, type OpenedBackup, type Scope } from '../../../archive/opened-backup.ts';
-import type { Absence } from '../../inspect/locate.ts';
+import { UnreadableEntry, type OpenedBackup, type ReadScope } from '../../../archive/opened-backup.ts';
+import type { NotInBackup } from '../../inspect/locate.ts';
 import { isDamage } from '../../repository/object-faults.ts';
-import type { SandboxCandidate, WithBackup } from '../open-backup.ts';
+import type { SearchedBackup, WithBackup } from '../open-backup.ts';
 import type { Rollback } from './discarded.ts';
 import { chooseToCheck } from './manifests.ts';
 import { words, warning, type Words } from '../../../base/words.ts';
-import { problemOf, withKey, nameOf } from '../../../archive/backup-names.ts';
+import { objectProblem, withKey, nameOf } from '../../../archive/backup-names.ts';
 
 /** What a search in backups works with. */
 export interface SearchInput {
   /** The newest first. */
-  readonly backups: AsyncIterable<SandboxCandidate> | Iterable<SandboxCandidate>;
+  readonly backups: AsyncIterable<SearchedBackup> | Iterable<SearchedBackup>;
   readonly withBackup: WithBackup;
   /** Finds the key of a pre-restore backup that may have the path. */
   readonly findReplaced?: (mayHave?: (backup: BackupFacts) => boolean) => Promise<string | undefined>;
@@ -25,7 +25,7 @@ export interface SearchInput {
 }
 
 /** A backup that can be searched. */
-export interface Backup extends SandboxCandidate {
+export interface Backup extends SearchedBackup {
   /** Set if a restore has discarded its data. */
   readonly rollback: Rollback | undefined;
 }
@@ -38,7 +38,7 @@ export interface Hit<T> {
   readonly clusterId: string;
 }
 
-type Missing = Extract<Absence, { miss: unknown }>;
+type Missing = Extract<NotInBackup, { miss: unknown }>;
 
 /** Reads backups for one path, one after the other. Damaged ones are skipped and named. */
 export class BackupSearch<T extends object> {
@@ -51,16 +51,16 @@ export class BackupSearch<T extends object> {
   readonly misses = new Map<Backup, Missing>();
   /** The backups that are damaged, or in which the entry at the path is. */
   readonly failures = new Map<Backup, Failure>();
-  readonly scope: Scope;
-  readonly #look: (backup: OpenedBackup) => Promise<T | Absence>;
+  readonly scope: ReadScope;
+  readonly #look: (backup: OpenedBackup) => Promise<T | NotInBackup>;
   /** Why the list of backups has ended early. It matters only if no listed backup has the path. */
   #listFailure: Failure | undefined;
 
   private constructor(
     input: SearchInput,
     backups: readonly Backup[],
-    scope: Scope,
-    look: (backup: OpenedBackup) => Promise<T | Absence>,
+    scope: ReadScope,
+    look: (backup: OpenedBackup) => Promise<T | NotInBackup>,
   ) {
     this.input = input;
     this.backups = backups;
@@ -72,8 +72,8 @@ export class BackupSearch<T extends object> {
   /** Lists the backups, and reads none. */
   static async start<T extends object>(
     input: SearchInput,
-    scope: Scope,
-    look: (backup: OpenedBackup) => Promise<T | Absence>,
+    scope: ReadScope,
+    look: (backup: OpenedBackup) => Promise<T | NotInBackup>,
   ): Promise<BackupSearch<T>> {
     const backups: Backup[] = [];
     let failure: Failure | undefined;
@@ -93,7 +93,7 @@ export class BackupSearch<T extends object> {
    * Finds the first backup that has the path. A sealed or locked namespace ends the search too, since older backups could have outdated
    * values. Once a backup has something else at the path, such as a folder, the others are read only if a sample has the path.
    */
-  async first(): Promise<Hit<T | Exclude<Absence, Missing>> | undefined> {
+  async first(): Promise<Hit<T | Exclude<NotInBackup, Missing>> | undefined> {
     const hit = await this.#firstOf(this.order, true);
     if (hit === undefined && this.#listFailure !== undefined) throw this.#listFailure;
     return hit;
@@ -137,7 +137,7 @@ export class BackupSearch<T extends object> {
    * @param purpose begins the line of progress
    * @returns undefined if the backup or that entry is damaged
    */
-  read(backup: Backup, purpose = 'looking into'): Promise<Hit<T | Absence> | undefined> {
+  read(backup: Backup, purpose = 'looking into'): Promise<Hit<T | NotInBackup> | undefined> {
     return this.readWith(this.#look, backup, purpose);
   }
 
@@ -184,7 +184,7 @@ export class BackupSearch<T extends object> {
   }
 
   #warn(key: string, failure: Failure): void {
-    this.input.log(warning(words`${key} is skipped: ${problemOf(failure, key)}`));
+    this.input.log(warning(words`${key} is skipped: ${objectProblem(failure, key)}`));
   }
 }
 

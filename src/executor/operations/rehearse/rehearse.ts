@@ -7,7 +7,7 @@ import { requireChecksumKey } from '../../inspect/checksum-key.ts';
 import { examineSandbox, type Rehearsal } from '../../inspect/examine-sandbox.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
-import type { SandboxCandidate } from '../open-backup.ts';
+import type { SearchedBackup } from '../open-backup.ts';
 import { openWithEitherSeal, warnOfForm } from '../open-sandbox.ts';
 import { disabledSealAdvice, type SandboxSettings, type SettingsFor } from '../open-settings.ts';
 import { sentences, words, type Words } from '../../../base/words.ts';
@@ -19,7 +19,7 @@ export type { Rehearsal };
 export interface RehearsalInput {
   readonly reader: SnapshotReader;
   /** The newest backup first: an older one is used only if the one before it is damaged, or does not load. */
-  readonly backups: AsyncIterable<SandboxCandidate>;
+  readonly backups: AsyncIterable<SearchedBackup>;
   readonly settingsFor: SettingsFor<SandboxSettings>;
   /** Path of a secret that has to be there. */
   readonly secret: string | undefined;

@@ -1,7 +1,12 @@
 /** The servers of a restore that do not get the leader's data. */
 import { byPlace, flag, words, type Words } from '../../../base/words.ts';
 import { withLogin } from '../../../openbao/login.ts';
-import { findAbsentees, MEMBERS_PATH, readMembers, type Absentees } from '../../../openbao/membership.ts';
+import {
+  findAbsentees,
+  MEMBERS_PATH,
+  readAutopilotMembers,
+  type Absentees,
+} from '../../../openbao/membership.ts';
 import type { OpenBaoNode } from '../../../openbao/node.ts';
 import type { LiveKeysInput } from './live-keys.ts';
 
@@ -10,7 +15,9 @@ export function readAbsentees(input: LiveKeysInput, leader: OpenBaoNode): Promis
   const { cluster, credentials, logsInOnce, signal } = input;
   const members: Parameters<typeof findAbsentees>[2] = async () => {
     if (logsInOnce) return undefined;
-    const read = withLogin(leader, credentials(), signal, (token) => readMembers(leader, token, signal));
+    const read = withLogin(leader, credentials(), signal, (token) =>
+      readAutopilotMembers(leader, token, signal),
+    );
     return (await read.catch(() => signal.throwIfAborted()))?.result;
   };
   return findAbsentees(cluster, leader.address, members, signal);

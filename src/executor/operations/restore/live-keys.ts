@@ -3,15 +3,15 @@ import type { KeyChanges } from '../../../api/key-changes.ts';
 import { LIVE } from '../../../api/preview.ts';
 import { asFailure, withoutStop } from '../../../base/failure.ts';
 import { formatDuration } from '../../../base/units.ts';
-import { isOfOtherCluster, type KeySides } from '../../inspect/key-changes.ts';
+import { areOfDifferentClusters, type KeySides } from '../../inspect/key-changes.ts';
 import { readFactsAndKeys, type CoreEntries } from '../../inspect/snapshot-facts.ts';
-import { liveSnapshot, type LiveInput } from '../live-snapshot.ts';
+import { liveSnapshot, type LiveSnapshotInput } from '../live-snapshot.ts';
 
 /** Milliseconds for the beginning of a live snapshot. The servers may be broken, and a restore must not wait long for them. */
-const TIMEOUT = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** What reading the live keys needs. */
-export interface LiveKeysInput extends LiveInput {
+export interface LiveKeysInput extends LiveSnapshotInput {
   /** Whether the restore's own login has to be the only one. The secret ID of an AppRole may be good for a single login. */
   readonly logsInOnce: boolean;
   /** Those that a preview has already read. */
@@ -24,17 +24,17 @@ export async function readLiveKeys(
   input: LiveKeysInput,
   sides: Omit<KeySides, 'isForced'>,
 ): Promise<{ readonly entries?: CoreEntries } & Pick<KeyChanges, 'notCompared'>> {
-  if (isOfOtherCluster(sides)) return {};
+  if (areOfDifferentClusters(sides)) return {};
   if (input.liveKeys !== undefined) return { entries: input.liveKeys };
   if (input.logsInOnce) return { notCompared: 'that takes a second login, which an AppRole may not allow' };
-  const deadline = AbortSignal.timeout(TIMEOUT);
+  const deadline = AbortSignal.timeout(TIMEOUT_MS);
   try {
     const chunks = liveSnapshot(input, AbortSignal.any([input.signal, deadline]));
     return { entries: (await readFactsAndKeys(LIVE, chunks)).stored };
   } catch (error) {
     input.signal.throwIfAborted();
     if (deadline.aborted)
-      return { notCompared: `the server sent no snapshot within ${formatDuration(TIMEOUT)}` };
+      return { notCompared: `the server sent no snapshot within ${formatDuration(TIMEOUT_MS)}` };
     const { code, message } = asFailure(error);
     return {
       notCompared: code === 'server-forbidden' ? 'the login may not read a snapshot' : withoutStop(message),

@@ -3,7 +3,7 @@ import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../../archive/keys.ts';
 import { evaluateLatest } from '../../../history/verdict.ts';
 import { applyPlan } from '../../maintenance/apply-plan.ts';
-import { planFor } from '../../maintenance/plan.ts';
+import { planMaintenance } from '../../maintenance/plan.ts';
 import { selectBackup } from '../../repository/select.ts';
 import { addBackup, ago, NOW, repositoryIn, snapshotsIn } from '../../testing/backups.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../../testing/copies.ts';
@@ -52,7 +52,7 @@ test.each([
   if (earlier !== undefined) mark(from, keys[0], earlier);
   const repository = repositoryIn(from);
   const catalogue = await repository.list(signal);
-  const checked = await planFor({ repository, catalogue, policy, now: NOW, signal });
+  const checked = await planMaintenance({ repository, catalogue, policy, now: NOW, signal });
   expect(checked.plan.delete.map(({ key }) => key)).toEqual([keys[0], keys[1]]);
   mark(from, keys[0], 0);
   await applyPlan(repository, checked, { deleted: () => undefined, signal });

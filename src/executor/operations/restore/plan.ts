@@ -44,7 +44,7 @@ export interface RestorePlan {
  * @param tried what became of the user's keys
  * @param audit what is known of the backup's audit devices
  */
-export function describePlan(
+export function describeRestorePlan(
   plan: RestorePlan,
   { undo, tried, audit }: { readonly undo: string; readonly tried: Words; readonly audit: readonly Words[] },
   now: Date,

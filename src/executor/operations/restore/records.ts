@@ -34,7 +34,7 @@ interface Target {
 }
 
 /** Milliseconds for reading the history, which must leave time for the record. */
-const LISTING_TIMEOUT = 10_000;
+const LISTING_TIMEOUT_MS = 10_000;
 
 /**
  * Records that a backup is about to be restored.
@@ -48,7 +48,7 @@ export async function startRecord(
 ): Promise<Recording> {
   // Credentials that may write need not list or read.
   const history: History = await repository
-    .list(AbortSignal.timeout(LISTING_TIMEOUT))
+    .list(AbortSignal.timeout(LISTING_TIMEOUT_MS))
     .catch(() => ({ ...EMPTY_PAST, backups: [] }));
   const { backups } = history;
   const later = (time: Date): Date =>

@@ -11,7 +11,7 @@ import { words, warning, joinWords, type Words } from '../../../base/words.ts';
 import { backupName } from '../../../history/acceptance.ts';
 
 /** Milliseconds for each record. A signal does not stop it. */
-const RECORD_TIMEOUT = 20_000;
+const RECORD_TIMEOUT_MS = 20_000;
 
 const BACK_UP_NOW =
   'Make a backup now: until then, latest there may select the replaced data, and retention may delete the restored backup';
@@ -52,7 +52,9 @@ export async function restoreAndRecord(
   const onAccepted = async (wait: () => Promise<RestoredCluster>): Promise<RestoredCluster> => {
     // For earlier executors, and for a run of retention that has listed already.
     if (repository !== undefined)
-      await markRestored(repository, plan.backup.key, AbortSignal.timeout(RECORD_TIMEOUT)).catch(() => false);
+      await markRestored(repository, plan.backup.key, AbortSignal.timeout(RECORD_TIMEOUT_MS)).catch(
+        () => false,
+      );
     return await wait().catch((error: unknown) => {
       const failure = asFailure(input.signal.aborted ? input.signal.reason : error);
       outcome.applied = failure.code !== 'restore-dropped';
@@ -67,7 +69,7 @@ export async function restoreAndRecord(
     outcome.applied ||= mayBeApplied(error) || input.signal.aborted;
     throw mayBeApplied(error) ? addPossibleUndoHint(error, undo, plan) : error;
   } finally {
-    await recording?.end({ ...outcome, time: now() }, AbortSignal.timeout(RECORD_TIMEOUT));
+    await recording?.end({ ...outcome, time: now() }, AbortSignal.timeout(RECORD_TIMEOUT_MS));
   }
 }
 
@@ -93,7 +95,7 @@ async function begin(
   try {
     const recording =
       repository &&
-      (await startRecord(repository, started, AbortSignal.timeout(RECORD_TIMEOUT), {
+      (await startRecord(repository, started, AbortSignal.timeout(RECORD_TIMEOUT_MS), {
         clusterId,
         accepted,
       }));

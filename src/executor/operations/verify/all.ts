@@ -6,13 +6,13 @@ import { markedBackups, type Unusable } from '../../repository/catalogue.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { hintForEmpty } from '../../repository/unlisted.ts';
 import { mayBeRunning } from '../../repository/unusable.ts';
-import { isFailed, verdictByKey, type Reading, type Verdict } from './stored.ts';
+import { isFailed, verifyByKey, type VerifyOptions, type VerifyResult } from './stored.ts';
 import { warning } from '../../../base/words.ts';
 
 /** What `verify --all` has found. */
-export interface Verdicts {
+export interface VerifyResults {
   /** Oldest first. */
-  readonly verdicts: readonly Verdict[];
+  readonly results: readonly VerifyResult[];
   /** Set if a backup failed, or none was verified. */
   readonly failure: Failure | undefined;
 }
@@ -24,50 +24,54 @@ const NAMED = 3;
  * Verifies every backup of a cluster, one at a time, and continues after a damaged one.
  * @throws {Failure} if the store itself fails
  */
-export async function verifyAll(repository: Repository, now: Date, reading: Reading): Promise<Verdicts> {
+export async function verifyAll(
+  repository: Repository,
+  now: Date,
+  reading: VerifyOptions,
+): Promise<VerifyResults> {
   const { log, signal } = reading;
   const { backups, unusable, shadowingObject } = await repository.list(signal);
-  const verdicts: Verdict[] = [];
+  const results: VerifyResult[] = [];
   const listed = [...backups, ...markedBackups(unusable)];
   for (const [at, { key }] of listed.entries()) {
     log(`verifying ${at + 1} of ${listed.length}: ${key}`);
-    verdicts.push(await verdictByKey(repository, key, reading));
+    results.push(await verifyByKey(repository, key, reading));
   }
   for (const each of unusable.filter(({ backup }) => backup === undefined)) {
     if (mayBeRunning(each, now)) log(warning(`${each.key} has no manifest yet, and is not verified`));
-    else verdicts.push(await verdictFromListing(repository, each, signal));
+    else results.push(await resultFromListing(repository, each, signal));
   }
-  verdicts.sort(byKey);
-  return { verdicts, failure: failureOf(verdicts, repository, shadowingObject) };
+  results.sort(byKey);
+  return { results, failure: failureOf(results, repository, shadowingObject) };
 }
 
 /** A manifest without its snapshot is a lost backup, unless the listing saw a deletion that has ended since. */
-async function verdictFromListing(
+async function resultFromListing(
   repository: Repository,
   { key, reason, failure }: Unusable,
   signal: AbortSignal,
-): Promise<Verdict> {
+): Promise<VerifyResult> {
   if (reason === 'damaged' || reason === 'archived') return { key, result: reason, failure };
   const isDeleted = reason === 'no-snapshot' && !(await repository.exists(manifestKey(key), signal));
   return { key, result: isDeleted ? 'gone' : 'unreadable', failure };
 }
 
 function failureOf(
-  verdicts: readonly Verdict[],
+  results: readonly VerifyResult[],
   { prefix, url }: Repository,
   shadowingObject: string | undefined,
 ): Failure | undefined {
-  const failed = verdicts.filter(isFailed);
+  const failed = results.filter(isFailed);
   if (failed.length === 0) {
-    if (verdicts.some(({ result }) => result === 'verified')) return undefined;
+    if (results.some(({ result }) => result === 'verified')) return undefined;
     return new Failure('object-missing', `no backup could be verified below ${prefix} in ${url}`, {
-      hint: verdicts[0]?.failure?.hintWords ?? hintForEmpty({ shadowingObject }),
+      hint: results[0]?.failure?.hintWords ?? hintForEmpty({ shadowingObject }),
     });
   }
-  return errorFor(failed, verdicts.length);
+  return errorFor(failed, results.length);
 }
 
-function errorFor(failed: readonly Verdict[], total: number): Failure {
+function errorFor(failed: readonly VerifyResult[], total: number): Failure {
   const keys = failed.map(({ key }) => key);
   const isDamaged = failed.some(({ result }) => result === 'damaged');
   const code = isDamaged ? 'snapshot-unproven' : (failed[0]?.failure?.code ?? 'not-a-backup');

@@ -11,7 +11,7 @@ import { LATEST, selectBackup } from '../../repository/select.ts';
 import { backup, emptyStore, NOW, repositoryIn } from '../../testing/backups.ts';
 import { verifyAll } from './all.ts';
 import { nextInTurn, verifyOlder } from './older.ts';
-import { verdictByKey } from './stored.ts';
+import { verifyByKey } from './stored.ts';
 import type { Words } from '../../../base/words.ts';
 
 const HOUR = 3_600_000;
@@ -74,8 +74,8 @@ class Bucket {
   }
 
   async verifyAll(): Promise<[string[], Failure | undefined]> {
-    const { verdicts, failure } = await verifyAll(repositoryIn(this.store), NOW, this.reading);
-    return [verdicts.map(({ result }) => result), failure];
+    const { results, failure } = await verifyAll(repositoryIn(this.store), NOW, this.reading);
+    return [results.map(({ result }) => result), failure];
   }
 
   /** Makes reads of one snapshot fail. */
@@ -116,7 +116,7 @@ describe('verify --all', () => {
     expect([results, failure?.code]).toEqual([['unreadable', 'verified'], 'object-missing']);
     const log = (): void => void bucket.store.delete(manifestKey(bucket.key(0)));
     const during = await verifyAll(repositoryIn(bucket.store), NOW, { log, signal });
-    expect([during.verdicts[0]?.result, during.failure]).toEqual(['gone', undefined]);
+    expect([during.results[0]?.result, during.failure]).toEqual(['gone', undefined]);
   });
 
   test('fails for a snapshot without a manifest, and for an empty location', async () => {
@@ -155,7 +155,7 @@ describe('the mark of a damaged backup', () => {
       .spyOn(bucket.store, 'read')
       .mockImplementationOnce(read)
       .mockResolvedValueOnce({ bytes: ROTTEN.length, chunks: ReadableStream.from([ROTTEN]) });
-    const { result } = await verdictByKey(repositoryIn(bucket.store), bucket.key(0), bucket.reading);
+    const { result } = await verifyByKey(repositoryIn(bucket.store), bucket.key(0), bucket.reading);
     expect([result, await bucket.usable()]).toEqual(['damaged', [bucket.key(0)]]);
   });
 

@@ -4,7 +4,14 @@ import { asFailure, Failure } from '../../../base/failure.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import type { Unusable } from '../../repository/catalogue.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { isFailed, markDamaged, verdictByKey, verifyMarked, type Reading, type Verdict } from './stored.ts';
+import {
+  isFailed,
+  markDamaged,
+  verifyByKey,
+  verifyMarked,
+  type VerifyOptions,
+  type VerifyResult,
+} from './stored.ts';
 import { words, warning } from '../../../base/words.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 
@@ -52,7 +59,7 @@ const MAX_MARKED = 5;
 export async function verifyOlder(
   repository: Repository,
   turn: Turn,
-  reading: Reading,
+  reading: VerifyOptions,
 ): Promise<OlderBackups> {
   let found: OlderBackups = {};
   try {
@@ -60,7 +67,7 @@ export async function verifyOlder(
     const next = nextInTurn(backups, turn);
     if (next !== undefined) {
       reading.log(`verifying the older backup ${nameOf(next.key)}`);
-      found = resultOf(await verdictByKey(repository, next.key, reading));
+      found = resultOf(await verifyByKey(repository, next.key, reading));
     }
     const repaired = await verifyMarked(repository, dueMarked(unusable), reading);
     return repaired.length === 0 ? found : { ...found, repaired };
@@ -78,9 +85,9 @@ function dueMarked(unusable: readonly Unusable[]): Unusable[] {
   return marked.toSorted((a, b) => order(a) - order(b)).slice(-MAX_MARKED);
 }
 
-function resultOf(verdict: Verdict): OlderBackups {
-  const { key, result, failure } = verdict;
-  if (failure === undefined || !isFailed(verdict)) return { older: { key, result } };
+function resultOf(checked: VerifyResult): OlderBackups {
+  const { key, result, failure } = checked;
+  if (failure === undefined || !isFailed(checked)) return { older: { key, result } };
   const message = words`the latest backup passed, but an older one cannot be restored: ${failure.words}`;
   const hint =
     'Run backup-executor verify --all, and replace what fails with good copies if you have any. The next rehearsal verifies those.';
@@ -91,7 +98,7 @@ function resultOf(verdict: Verdict): OlderBackups {
 export async function markRehearsed(
   repository: Repository,
   keys: readonly string[],
-  reading: Reading,
+  reading: VerifyOptions,
 ): Promise<void> {
   for (const key of keys) {
     const manifest = await repository.readManifest(key, reading.signal).catch(() => undefined);

@@ -7,21 +7,21 @@ import { words, warning, type Words } from '../../../base/words.ts';
 import { withKey } from '../../../archive/backup-names.ts';
 
 /** How a snapshot is read. */
-export interface Reading {
+export interface VerifyOptions {
   readonly progress?: (bytes: number, total?: number) => void;
   readonly log: (line: Words) => void;
   readonly signal: AbortSignal;
 }
 
 /** The result for one backup. It is `gone` if it was deleted after the listing. */
-export interface Verdict {
+export interface VerifyResult {
   readonly key: string;
   readonly result: 'verified' | 'damaged' | 'unreadable' | 'archived' | 'gone';
   /** Why it is not verified. Its message names the backup. */
   readonly failure?: Failure;
 }
 
-const RESULTS: Partial<Record<FailureCode, Verdict['result']>> = {
+const RESULTS: Partial<Record<FailureCode, VerifyResult['result']>> = {
   'snapshot-unproven': 'damaged',
   'not-a-backup': 'damaged',
   'object-archived': 'archived',
@@ -29,7 +29,7 @@ const RESULTS: Partial<Record<FailureCode, Verdict['result']>> = {
 };
 
 /** Whether a backup that should be readable is not. */
-export function isFailed({ result }: Pick<Verdict, 'result'>): boolean {
+export function isFailed({ result }: Pick<VerifyResult, 'result'>): boolean {
   return result === 'damaged' || result === 'unreadable';
 }
 
@@ -40,7 +40,7 @@ export function isFailed({ result }: Pick<Verdict, 'result'>): boolean {
 export async function verifyStored(
   repository: Repository,
   manifest: BackupManifest,
-  reading: Reading,
+  reading: VerifyOptions,
 ): Promise<VerifiedArchive> {
   const archive = await readWhole(repository, manifest, reading).catch(async (error: unknown) => {
     if (isBadContent(error)) await markDamaged(repository, manifest, reading);
@@ -54,7 +54,7 @@ export async function verifyStored(
 async function readWhole(
   repository: Repository,
   manifest: BackupManifest,
-  { progress, signal }: Reading,
+  { progress, signal }: VerifyOptions,
 ): Promise<VerifiedArchive> {
   const archive = await repository.verify(manifest.key, {
     progress: (bytes) => progress?.(bytes, manifest.bytes),
@@ -70,7 +70,11 @@ const isBadContent = (error: unknown): boolean => RESULTS[asFailure(error).code]
  * Like {@link verifyStored}, but a fault of this one backup is returned. Its manifest is read from the store, not from the index.
  * @throws {Failure} if the store itself fails
  */
-export async function verdictByKey(repository: Repository, key: string, reading: Reading): Promise<Verdict> {
+export async function verifyByKey(
+  repository: Repository,
+  key: string,
+  reading: VerifyOptions,
+): Promise<VerifyResult> {
   try {
     const manifest = await repository.readManifest(key, reading.signal);
     if (manifest === undefined) return { key, result: 'gone' };
@@ -91,12 +95,12 @@ export async function verdictByKey(repository: Repository, key: string, reading:
 export async function verifyMarked(
   repository: Repository,
   marked: readonly { readonly key: string }[],
-  reading: Reading,
+  reading: VerifyOptions,
 ): Promise<string[]> {
   const passed: string[] = [];
   for (const { key } of marked) {
     reading.log(`verifying ${key}, which is marked as damaged in ${repository.url}`);
-    if ((await verdictByKey(repository, key, reading)).result === 'verified') passed.push(key);
+    if ((await verifyByKey(repository, key, reading)).result === 'verified') passed.push(key);
   }
   return passed;
 }
@@ -108,7 +112,7 @@ export async function verifyMarked(
 export async function markDamaged(
   repository: Repository,
   manifest: BackupManifest,
-  reading: Reading,
+  reading: VerifyOptions,
 ): Promise<void> {
   const { key } = manifest;
   const { log, signal } = reading;
@@ -125,7 +129,7 @@ export async function markDamaged(
   }
 }
 
-async function unmark(repository: Repository, key: string, { log, signal }: Reading): Promise<void> {
+async function unmark(repository: Repository, key: string, { log, signal }: VerifyOptions): Promise<void> {
   try {
     await endMark(repository, key, signal);
   } catch (error) {

@@ -9,14 +9,14 @@ import { ADMIN } from '../../../model/administrator.ts';
 import { EMERGENCY_LOGIN, EMERGENCY_MINUTES } from '../../../model/emergency-login.ts';
 import { warning, words, toned } from '../../../base/words.ts';
 import { kubectlCommand, type Access } from '../../connection/access.ts';
-import type { Progress } from '../../jobs/wait-for-job.ts';
+import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 import { forwardTo, type Endpoint } from '../../live/port-forward.ts';
 import { findCluster } from '../../state/find-cluster.ts';
 import { clusterArgument, newCommand, type Context } from '../context.ts';
 import { passwordAdvice } from './emergency-advice.ts';
 import { checkEmergencyLogin, requestEmergencyToken } from './emergency.ts';
-import { REVOKE_TIMEOUT, revokeAdminToken, revokeEmergencyToken, senderTo } from './session.ts';
-import { runInSession, type Session } from './shell.ts';
+import { REVOKE_TIMEOUT_MS, revokeAdminToken, revokeEmergencyToken, senderTo } from './session.ts';
+import { runInSession, type ShellAccess } from './shell.ts';
 import { logIn, NeedsMfa, readPassword } from './token.ts';
 import { openTunnel } from './tunnel.ts';
 
@@ -130,7 +130,8 @@ async function login(
     token = password && (await logIn(tunnel, password, signal).catch(warnOfMfa));
     const state = token === undefined ? 'Not logged in: run bao login' : `Logged in as ${ADMIN.username}`;
     log(`${cluster.metadata.name} is at ${tunnel.address}. ${state}.`);
-    if (token === undefined && !connectOnly) for (const line of withoutPassword(access, cluster)) log(line);
+    if (token === undefined && !connectOnly)
+      for (const line of adviceWithoutPassword(access, cluster)) log(line);
     return await run(command, { ...tunnel, token }, context);
   } finally {
     const ifNotRevoked = token && (await revokeAdminToken(tunnel, token));
@@ -140,7 +141,7 @@ async function login(
 }
 
 /** What works for a cluster that has no Secret with a password, such as one that came back from a backup. */
-export function withoutPassword(
+export function adviceWithoutPassword(
   access: Pick<Access, 'typed'>,
   { metadata, status }: OpenBaoCluster,
 ): string[] {
@@ -180,7 +181,7 @@ async function emergencyLogin(
 async function connect(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  { log, signal }: Progress,
+  { log, signal }: CommandProgress,
 ): Promise<Endpoint> {
   // Without a leader, kubectl is silent for a minute.
   const ready = findCondition(cluster.status?.conditions, 'Ready');
@@ -191,7 +192,7 @@ async function connect(
   let first: Endpoint | undefined;
   signal.throwIfAborted();
   signal.addEventListener('abort', () =>
-    first === undefined ? end() : setTimeout(end, REVOKE_TIMEOUT).unref(),
+    first === undefined ? end() : setTimeout(end, REVOKE_TIMEOUT_MS).unref(),
   );
   const forward = async (): Promise<Endpoint> => {
     // After an interruption there is no connection to Kubernetes to read the CA with.
@@ -207,7 +208,7 @@ async function connect(
 
 function run(
   command: readonly string[],
-  session: Session,
+  session: ShellAccess,
   { process: { env }, log, signal }: Context,
 ): Promise<number> {
   if (command.length === 0) log('This is a new shell: leave it with exit.');

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import type { Stored } from '../../../kube/object.ts';
-import { passwordAdvice, type Send } from './emergency-advice.ts';
+import { passwordAdvice, type SendRequest } from './emergency-advice.ts';
 
 const cluster = { metadata: { namespace: 'team', name: 'bao' }, spec: {} } as Stored<OpenBaoCluster>;
 const USER = 'auth/userpass/users/admin';
@@ -14,7 +14,8 @@ const INTACT = {
   'identity/lookup/entity': { id: 'e1', disabled: false },
 };
 
-const adviceBy = async (send: Send) => (await passwordAdvice({ typed: [] }, cluster, send)).map(String);
+const adviceBy = async (send: SendRequest) =>
+  (await passwordAdvice({ typed: [] }, cluster, send)).map(String);
 
 /** The lines after those for a new password. */
 async function furtherAdvice(changes: object): Promise<string[]> {

@@ -11,7 +11,7 @@ import { warning, type Words } from '../../../base/words.ts';
 import { kubectlCommand, type Access } from '../../connection/access.ts';
 
 /** Sends a request to OpenBao, and resolves with undefined if the path has nothing. */
-export type Send = (
+export type SendRequest = (
   method: string,
   path: string,
   body?: object,
@@ -46,7 +46,7 @@ const userSchema = z.object({
 export async function passwordAdvice(
   access: Pick<Access, 'typed'>,
   cluster: Stored<OpenBaoCluster>,
-  send: Send,
+  send: SendRequest,
 ): Promise<Words[]> {
   const secret = namesOf(cluster).admin;
   const onSecret =
@@ -74,7 +74,7 @@ export async function passwordAdvice(
   }
 }
 
-async function readPolicy(send: Send, name: string): Promise<string | undefined> {
+async function readPolicy(send: SendRequest, name: string): Promise<string | undefined> {
   return policySchema.safeParse(await send('GET', `sys/policies/acl/${name}`)).data?.data.policy.trim();
 }
 
@@ -89,7 +89,7 @@ function passwordCommands(accessor: string | undefined, hasPolicy: boolean): str
 }
 
 /** What a new password does not repair. Each may be intended, so it gets a command of its own. */
-async function adviceOnUser(send: Send, accessor: string): Promise<string[]> {
+async function adviceOnUser(send: SendRequest, accessor: string): Promise<string[]> {
   const user = userSchema.safeParse(await send('GET', USER_PATH)).data?.data;
   const { token_policies: policies = [], token_bound_cidrs: cidrs = [] } = user ?? {};
   const others = policies.filter((name) => name !== policy && name !== 'default');
@@ -109,7 +109,7 @@ async function adviceOnUser(send: Send, accessor: string): Promise<string[]> {
   ];
 }
 
-async function adviceOnEntity(send: Send, accessor: string): Promise<string[]> {
+async function adviceOnEntity(send: SendRequest, accessor: string): Promise<string[]> {
   const alias = { alias_name: username, alias_mount_accessor: accessor };
   const entity = entitySchema.safeParse(await send('POST', 'identity/lookup/entity', alias)).data?.data;
   return [
@@ -124,7 +124,7 @@ async function adviceOnEntity(send: Send, accessor: string): Promise<string[]> {
 }
 
 /** @param targets what an enforcement can name the user by: accessor and type of the auth method, entity, and groups */
-async function adviceOnMfa(send: Send, targets: readonly (string | undefined)[]): Promise<string[]> {
+async function adviceOnMfa(send: SendRequest, targets: readonly (string | undefined)[]): Promise<string[]> {
   const list = enforcementsSchema.safeParse(await send('GET', MFA_PATH, undefined, { list: 'true' }));
   const commands = Object.entries(list.data?.data.key_info ?? {})
     .filter(([, enforcement]) =>

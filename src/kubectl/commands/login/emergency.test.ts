@@ -13,7 +13,7 @@ import {
 import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
 import type { Access } from '../../connection/access.ts';
 import { checkEmergencyLogin, requestEmergencyToken } from './emergency.ts';
-import { withoutPassword } from './command.ts';
+import { adviceWithoutPassword } from './command.ts';
 
 const metadata = { namespace: 'team', name: 'bao', uid: 'uid', generation: 1 };
 const cluster = { metadata, spec: {} } as Stored<OpenBaoCluster>;
@@ -108,7 +108,7 @@ test.each([
   ['False', false],
 ])('without a password, login points to --emergency if its condition is %s: %s', (status, isShown) => {
   const conditions = [{ type: 'EmergencyLoginReady', status }];
-  const lines = withoutPassword({ typed: ['--namespace=team'] }, {
+  const lines = adviceWithoutPassword({ typed: ['--namespace=team'] }, {
     ...cluster,
     status: { conditions },
   } as never);

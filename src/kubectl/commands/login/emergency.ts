@@ -19,7 +19,7 @@ import {
   type EmergencyResponse,
 } from '../../../model/emergency-login.ts';
 import { kubectlCommand, type Access } from '../../connection/access.ts';
-import type { Progress } from '../../jobs/wait-for-job.ts';
+import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 
 /** What `kubectl auth whoami` creates. */
 const SelfSubjectReview: Kind<KubeObject> = {
@@ -55,7 +55,7 @@ export async function checkEmergencyLogin(
 export async function requestEmergencyToken(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  progress: Progress,
+  progress: CommandProgress,
   waiting = WAITING,
 ): Promise<string> {
   const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: KEY_BITS });
@@ -95,7 +95,7 @@ async function untilResponse(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   request: string,
-  { log, signal, interval, polls }: Progress & typeof WAITING,
+  { log, signal, interval, polls }: CommandProgress & typeof WAITING,
 ): Promise<EmergencyResponse> {
   const { client } = access;
   for (let poll = 1; poll <= polls; poll += 1) {

@@ -4,15 +4,15 @@ import { OpenBaoNode } from '../../../openbao/node.ts';
 import { ignoreForbidden } from '../../../recovery/live/permissions.ts';
 import { warning, type Words } from '../../../base/words.ts';
 import type { Endpoint } from '../../live/port-forward.ts';
-import type { Send } from './emergency-advice.ts';
+import type { SendRequest } from './emergency-advice.ts';
 
 /** Milliseconds for each request, and so for revoking the token after an interruption. */
-export const REVOKE_TIMEOUT = 15_000;
+export const REVOKE_TIMEOUT_MS = 15_000;
 
 /** Sends requests with the token of a session. */
-export function senderTo({ address, ca }: Endpoint, token: string): Send {
+export function senderTo({ address, ca }: Endpoint, token: string): SendRequest {
   return (method, path, body, query) => {
-    const node = new OpenBaoNode({ timeout: REVOKE_TIMEOUT, ...(ca !== undefined && { ca }) }, address);
+    const node = new OpenBaoNode({ timeout: REVOKE_TIMEOUT_MS, ...(ca !== undefined && { ca }) }, address);
     return node
       .request(method, path, { token, ...(body && { body }), ...(query && { query }) })
       .finally(() => node.close());
@@ -50,7 +50,7 @@ export async function revokeAdminToken(endpoint: Endpoint, token: string): Promi
   }
 }
 
-async function revokeSelf(send: Send): Promise<void> {
+async function revokeSelf(send: SendRequest): Promise<void> {
   await send('POST', 'auth/token/revoke-self').catch(async (error: unknown) => {
     ignoreForbidden(error);
     // It may have expired or lost all rights, or only the right to revoke itself.

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Failure, messageOf } from '../../../base/failure.ts';
 
 /** What `bao` needs. */
-export interface Session {
+export interface ShellAccess {
   readonly address: string;
   /** In PEM form. */
   readonly ca: string | undefined;
@@ -25,7 +25,7 @@ const OF_OTHER_SERVER =
  */
 export async function runInSession(
   [program, ...args]: readonly [string, ...string[]],
-  { address, ca, token }: Session,
+  { address, ca, token }: ShellAccess,
   { env, signal }: { readonly env: NodeJS.ProcessEnv; readonly signal: AbortSignal },
 ): Promise<number> {
   const folder = await mkdtemp(join(tmpdir(), 'kubectl-openbao-'));

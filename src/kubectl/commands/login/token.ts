@@ -11,12 +11,12 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { namesOf } from '../../../model/names.ts';
 import { OpenBaoNode } from '../../../openbao/node.ts';
 import { isRefusedFor } from '../../../openbao/refusal.ts';
-import type { Access, Reader } from '../../connection/access.ts';
-import type { Progress } from '../../jobs/wait-for-job.ts';
+import type { Access, ReadOnlyClient } from '../../connection/access.ts';
+import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 import type { Endpoint } from '../../live/port-forward.ts';
 
 /** Milliseconds for the login. */
-const TIMEOUT = 30_000;
+const TIMEOUT_MS = 30_000;
 /** Milliseconds between two looks for a Secret that the operator is about to recreate, and their number. It checks once a minute. */
 const [POLL_INTERVAL, POLLS] = [2_000, 45];
 
@@ -47,10 +47,10 @@ export interface Password {
  * @throws {Failure} `config` if a Secret that is needed is missing or has no password
  */
 export async function readPassword(
-  access: Pick<Access<Reader>, 'client'>,
+  access: Pick<Access<ReadOnlyClient>, 'client'>,
   cluster: Stored<OpenBaoCluster>,
   named: string | undefined,
-  progress: Progress,
+  progress: CommandProgress,
 ): Promise<Password | undefined> {
   const { namespace, admin } = namesOf(cluster);
   const name = named ?? admin;
@@ -69,9 +69,9 @@ export async function readPassword(
 
 /** The Secret that the operator creates again; undefined once the administrator has logged in. */
 async function untilRecreated(
-  { client }: Pick<Access<Reader>, 'client'>,
+  { client }: Pick<Access<ReadOnlyClient>, 'client'>,
   cluster: Stored<OpenBaoCluster>,
-  { log, signal }: Progress,
+  { log, signal }: CommandProgress,
 ): Promise<Stored<Secret> | undefined> {
   if (cluster.status?.awaitsFirstLogin !== true) return undefined;
   const { namespace, admin: name } = namesOf(cluster);
@@ -118,7 +118,7 @@ async function logInOnce(
   password: Password,
   signal: AbortSignal,
 ): Promise<string> {
-  const node = new OpenBaoNode({ timeout: TIMEOUT, ...(ca !== undefined && { ca }) }, address);
+  const node = new OpenBaoNode({ timeout: TIMEOUT_MS, ...(ca !== undefined && { ca }) }, address);
   try {
     const path = `auth/${ADMIN.mount}/login/${ADMIN.username}`;
     const response = await node.request('POST', path, { body: { password: password.value }, signal });

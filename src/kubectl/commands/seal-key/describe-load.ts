@@ -3,7 +3,7 @@ import { Failure } from '../../../base/failure.ts';
 import { breakCommand, wrap } from '../../../base/layout.ts';
 import { idsIn, RETIRED_PREFIX } from '../../../seal-keys/key-file.ts';
 import type { LoadRefusal } from '../../../seal-keys/load.ts';
-import type { FoundKeys, SealKeyState } from '../../../seal-keys/state.ts';
+import type { FoundSealKeys, SealKeyState } from '../../../seal-keys/state.ts';
 import { emptyLocation, IF_DATA_EXPECTED } from '../../../advice/on-init.ts';
 
 /** The result of `seal-key load`, also as JSON. It has no key. */
@@ -98,7 +98,11 @@ function beforeData(
 }
 
 /** Words a refusal. The failure keeps its reason. */
-export function loadFailure(refusal: LoadRefusal, state: SealKeyState, { keys, source }: FoundKeys): Failure {
+export function loadFailure(
+  refusal: LoadRefusal,
+  state: SealKeyState,
+  { keys, source }: FoundSealKeys,
+): Failure {
   const { cluster, unsealKey } = state.names;
   const failure = (message: string, hint: string): Failure =>
     new Failure('config', message, { hint, reason: refusal.reason });

@@ -11,7 +11,7 @@ import { isFinal, nextKeyName, REQUESTED, type Rotation } from '../../../seal-ke
 import { keyIdIn, retiredKeysIn, rotationIn } from '../../../seal-keys/keys.ts';
 import { action, commandOf } from '../../../advice/actions.ts';
 import { kubectlCommand, type Access } from '../../connection/access.ts';
-import { warnIfInterrupted, type Progress } from '../../jobs/wait-for-job.ts';
+import { warnIfInterrupted, type CommandProgress } from '../../jobs/wait-for-job.ts';
 import { notifyOperator } from './secret.ts';
 
 type Cluster = Stored<OpenBaoCluster>;
@@ -75,7 +75,7 @@ export function followRotation(
   access: Pick<Access, 'client' | 'typed'>,
   cluster: Cluster,
   to: string,
-  progress: Progress,
+  progress: CommandProgress,
 ): Promise<RotationResult> {
   const cancel = kubectlCommand(access, `delete secret ${nextKeyName(namesOf(cluster))}`);
   const what = `the rotation continues. Keep its file. Only while it is Pending, this cancels it: ${cancel}`;
@@ -86,7 +86,7 @@ async function logSteps(
   access: Pick<Access, 'client' | 'typed'>,
   { metadata }: Cluster,
   to: string,
-  { log, signal }: Progress,
+  { log, signal }: CommandProgress,
 ): Promise<RotationResult> {
   await notifyOperator(access, { metadata }, REQUESTED, signal);
   let logged: string | undefined;
@@ -117,7 +117,7 @@ function resultOf(
   cluster: Cluster,
   { secret, rotation }: RotationState,
   to: string,
-  log: Progress['log'],
+  log: CommandProgress['log'],
 ): RotationResult {
   if (secret === undefined || rotation?.to !== to || !isFinal(rotation.phase))
     throw new Failure('interrupted', whyNotFollowed(cluster, secret, to), {

@@ -21,7 +21,7 @@ import {
   keysOfSecret,
   managerOf,
   successorInBackups,
-  type FoundKeys,
+  type FoundSealKeys,
   type SealKeyState,
 } from '../../../seal-keys/state.ts';
 import { warning, words } from '../../../base/words.ts';
@@ -29,7 +29,7 @@ import { reportsMissingKey } from '../../../advice/on-seal-keys.ts';
 import { action, commandOf } from '../../../advice/actions.ts';
 import { kubectlCommand, type Access } from '../../connection/access.ts';
 import { listBackups } from '../../jobs/list.ts';
-import type { Progress } from '../../jobs/wait-for-job.ts';
+import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 import { listClusters } from '../../state/find-cluster.ts';
 import { newCommand, type Context } from '../context.ts';
 import { describeLoad, loadFailure, type LoadedKeys } from './describe-load.ts';
@@ -138,7 +138,7 @@ function impliedName(names: readonly string[], inFile: string | undefined, names
 export async function loadSealKeys(
   { client }: Pick<Access, 'client'>,
   state: SealKeyState,
-  from: FoundKeys | ReadMemberKeys,
+  from: FoundSealKeys | ReadMemberKeys,
   onlyAdd = false,
 ): Promise<LoadedKeys> {
   const { names, secret, cluster, needed } = state;
@@ -167,7 +167,7 @@ export async function loadSealKeys(
 async function storeFound(
   client: Access['client'],
   state: SealKeyState,
-  found: FoundKeys,
+  found: FoundSealKeys,
   onlyAdd: boolean,
 ): ReturnType<typeof storeSealKeys> {
   const plan = keysAfterLoad(state, found.keys, onlyAdd);
@@ -211,8 +211,8 @@ const SHOWN = 5;
 async function showOlderBackups(
   access: Access,
   { cluster, hasData }: SealKeyState,
-  { keys, source }: FoundKeys,
-  { isTerminal, ...progress }: Progress & { readonly isTerminal: boolean },
+  { keys, source }: FoundSealKeys,
+  { isTerminal, ...progress }: CommandProgress & { readonly isTerminal: boolean },
 ): Promise<void> {
   if (cluster === undefined || hasData) return;
   const { log } = progress;
@@ -239,7 +239,7 @@ async function showOlderBackups(
 }
 
 /** Milliseconds between two reads of the status. */
-const POLL_INTERVAL = 500;
+const POLL_INTERVAL_MS = 500;
 
 /** Reads of the status: a reconcile takes a second or two, and the operator may be down. */
 const POLLS = 30;
@@ -257,7 +257,7 @@ export async function untilKeyNoticed(
   for (let poll = 0; poll < POLLS; poll += 1) {
     const cluster = await client.get(OpenBaoClusters, metadata, signal);
     if (cluster === undefined || !reportsMissingKey(cluster)) return true;
-    await pause(POLL_INTERVAL, signal);
+    await pause(POLL_INTERVAL_MS, signal);
   }
   return false;
 }

@@ -23,11 +23,11 @@ import {
   foreignKeyField,
   keysInStatus,
   previousEntry,
-  type FoundKeys,
+  type FoundSealKeys,
   type SealKeyState,
 } from '../../../seal-keys/state.ts';
 import { markedKeys } from '../../../seal-keys/volume-keys.ts';
-import type { Access, Reader } from '../../connection/access.ts';
+import type { Access, ReadOnlyClient } from '../../connection/access.ts';
 import { kubectlExec } from '../../connection/exec.ts';
 import { kubectlError } from '../../connection/kubectl.ts';
 import { MEMBER_PODS } from '../../state/cluster-state.ts';
@@ -44,7 +44,7 @@ export interface KeyOwner {
  * @throws {Failure} `config` if the cluster does not take its key from the Secret
  */
 export async function readSealKeyState(
-  access: Pick<Access<Reader>, 'client' | 'namespace'>,
+  access: Pick<Access<ReadOnlyClient>, 'client' | 'namespace'>,
   { name, cluster }: KeyOwner,
   readMember: ReadMemberKeys,
 ): Promise<SealKeyState> {
@@ -138,7 +138,7 @@ export async function keysOfMember(
   { members, needed, secret, names }: SealKeyState,
   readMember: ReadMemberKeys,
   hint: string,
-): Promise<FoundKeys> {
+): Promise<FoundSealKeys> {
   const wanted = lacking(needed, keysInData(secret?.data));
   const problems: string[] = [];
   // A member that does not serve may have any key, which only a known ID refutes.

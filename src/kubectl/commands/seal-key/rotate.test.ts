@@ -13,7 +13,7 @@ import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
 import type { Words } from '../../../base/words.ts';
 import { readSealKeyFile } from './read.ts';
 import { readRotationState } from './follow.ts';
-import { rotateSealKey } from './rotate.ts';
+import { requestRotation } from './rotate.ts';
 
 const [OLD, OTHER] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
 const [CURRENT, NEXT] = ['bao-unseal-key', 'bao-unseal-key-next'];
@@ -65,7 +65,7 @@ class Session extends ApiFixture {
       log: (line: Words) => void this.lines.push(String(line)),
       signal: new AbortController().signal,
     };
-    return rotateSealKey({ client: this.client, typed: [] }, cluster, {
+    return requestRotation({ client: this.client, typed: [] }, cluster, {
       file: this.file,
       ask: () => Promise.resolve(),
       ...progress,

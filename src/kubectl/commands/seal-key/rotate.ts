@@ -24,7 +24,7 @@ import { isNextKeySet, keysOfBackups, managerOf } from '../../../seal-keys/state
 import { warning, type Words } from '../../../base/words.ts';
 import { action, commandOf } from '../../../advice/actions.ts';
 import { kubectlCommand, type Access } from '../../connection/access.ts';
-import type { Progress } from '../../jobs/wait-for-job.ts';
+import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 import { findCluster } from '../../state/find-cluster.ts';
 import { clusterCommand, type Context } from '../context.ts';
 import { describePause, followRotation, readRotationState, type RotationResult } from './follow.ts';
@@ -55,13 +55,13 @@ export function sealKeyRotateCommand({ connect, process, output, log, signal }: 
         const access = await connect('change');
         const ask = (question: Question) =>
           yes === true ? Promise.resolve() : confirm(question, process, signal);
-        output(await rotateSealKey(access, await findCluster(access, name), { file, ask, log, signal }));
+        output(await requestRotation(access, await findCluster(access, name), { file, ask, log, signal }));
       },
     );
 }
 
-/** How {@link rotateSealKey} talks to the user. */
-export interface RotateOptions extends Progress {
+/** How {@link requestRotation} talks to the user. */
+export interface RotateOptions extends CommandProgress {
   readonly file: string | undefined;
   /** Rejects unless the user confirms. */
   readonly ask: (question: Question) => Promise<void>;
@@ -74,7 +74,7 @@ type Connection = Pick<Access, 'client' | 'typed'>;
  * Requests a rotation unless one is under way, and follows it to its end.
  * @throws {Failure} `config` if it cannot start, `rehearsal-failed` if the final rehearsal fails
  */
-export async function rotateSealKey(
+export async function requestRotation(
   access: Connection,
   cluster: Cluster,
   options: RotateOptions,

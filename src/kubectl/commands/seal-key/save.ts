@@ -20,7 +20,7 @@ import {
 } from '../../../seal-keys/state.ts';
 import { warning } from '../../../base/words.ts';
 import { wrap } from '../../../base/layout.ts';
-import type { Access, Reader } from '../../connection/access.ts';
+import type { Access, ReadOnlyClient } from '../../connection/access.ts';
 import { findCluster } from '../../state/find-cluster.ts';
 import { readSecretIfAllowed } from '../../state/if-allowed.ts';
 import { clusterCommand, type Context } from '../context.ts';
@@ -66,7 +66,7 @@ export interface SavedKeys {
  * @throws {Failure} `config` if the file exists, or the keys that the data needs cannot be found
  */
 export async function saveSealKeys(
-  { client }: Pick<Access<Reader>, 'client'>,
+  { client }: Pick<Access<ReadOnlyClient>, 'client'>,
   state: SealKeyState,
   readMember: ReadMemberKeys,
   file: string,

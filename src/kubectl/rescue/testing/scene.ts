@@ -13,7 +13,7 @@ import type { ListBucket } from '../bucket.ts';
 import type { RescueFlags } from '../plan.ts';
 import type { RaftFile } from '../raft-file.ts';
 import { rescue, type RescueContext, type Rescued } from '../rescue.ts';
-import { unreachable, type Probe, type RaftPeer } from '../servers.ts';
+import { unreachable, type MemberProbe, type RaftPeer } from '../servers.ts';
 import { PersistentVolume } from '../survey.ts';
 
 const START = Date.parse('2026-12-18T10:00:00Z');
@@ -22,7 +22,7 @@ const KEY = 'the seal key';
 export const CLUSTER_ID = '56153d23-0000-4000-8000-000000000000';
 
 /** How a member differs from a ready standby with all data. */
-export interface MemberState extends Partial<Probe> {
+export interface MemberState extends Partial<MemberProbe> {
   /** Seconds since its pod was last ready. */
   readonly unreadyFor?: number;
   /** Fields of its container's status. */
@@ -59,7 +59,7 @@ export class Scene {
   startsAs: (name: string) => MemberState | undefined = () => ({ role: 'empty', unreadyFor: 0 });
   readonly cluster: Stored<OpenBaoCluster>;
   readonly kube = new ApiFixture();
-  readonly #probes = new Map<string, Probe>();
+  readonly #probes = new Map<string, MemberProbe>();
   readonly #voters: readonly string[];
   #time = START;
 
@@ -149,7 +149,7 @@ export class Scene {
       client: this.kube.client,
       namespace: 'team',
       servers: {
-        probe: (pod) => Promise.resolve(this.#probes.get(pod) as Probe),
+        probe: (pod) => Promise.resolve(this.#probes.get(pod) as MemberProbe),
         copy: (pod, folder) => this.#write(`copy ${pod} ${folder}`),
         restartWithPeers: (pod, _index, peers) =>
           this.#write(`restart ${pod}`, () => this.peers.set(pod, peers)),

@@ -4,9 +4,9 @@ import type { Values } from '../../../archive/opened-backup.ts';
 import { Failure } from '../../../base/failure.ts';
 import { isRefusedFor } from '../../../openbao/refusal.ts';
 import { AUTH_ROLE, replacingBody, settingsOf } from './role.ts';
-import type { Item, Kind, Target } from '../kind.ts';
+import type { Item, ItemKind, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
-import { compareRole, differingFields, listRoles, readRole, requireWritten } from '../role-fields.ts';
+import { compareFields, differingFields, listRoles, readRole, requireWritten } from '../role-fields.ts';
 
 const ROLE_ID = '/role-id';
 /** A server refuses this field for a role that exists, even with the value that it has. */
@@ -22,14 +22,14 @@ function storedSettings(stored: Values): Values {
   return settingsOf({ ...role, [FIXED]: stored.secret_id_prefix === 'secret_id_local/' });
 }
 
-async function readLive(target: Target, name: string): Promise<Values | undefined> {
+async function readLive(target: ItemTarget, name: string): Promise<Values | undefined> {
   const role = await requestLive(target, 'GET', ROLES + name);
   return role && settingsOf({ ...role, ...(await requestLive(target, 'GET', ROLES + name + ROLE_ID)) });
 }
 
 /** Whether an item is a copy whose original still has the role ID. No two roles of an auth method can share one. */
 async function isBesideOriginal(
-  target: Target,
+  target: ItemTarget,
   { name, nameInBackup = name, content }: Item<Values>,
 ): Promise<boolean> {
   if (nameInBackup === name) return false;
@@ -45,7 +45,7 @@ function explainRoleId(error: unknown, name: string): never {
 }
 
 /** Roles for machines that log in with a role ID and a secret ID. */
-export const appRole: Kind<Values> = {
+export const appRole: ItemKind<Values> = {
   ...AUTH_ROLE,
   noun: ['AppRole role', 'AppRole roles'],
   types: ['auth/approle'],
@@ -64,7 +64,7 @@ export const appRole: Kind<Values> = {
     const live = await readLive(target, item.name);
     const isCopy = await isBesideOriginal(target, item);
     const wanted = settingsOf({ ...item.content, ...(isCopy && { role_id: live?.role_id }) });
-    const comparison = compareRole(live, wanted, ['role_id']);
+    const comparison = compareFields(live, wanted, ['role_id']);
     const { details = [] } = comparison;
     if (live !== undefined && differingFields(live, wanted).includes(FIXED))
       return { state: 'taken', details: [...details, `${FIXED} can be set only when a role is created`] };

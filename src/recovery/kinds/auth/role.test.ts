@@ -2,12 +2,12 @@ import { describe, expect, test } from '@jest/globals';
 import { UnreadableEntry, type OpenedBackup, type Values } from '../../../archive/opened-backup.ts';
 import { appRole } from './approle.ts';
 import { jwtRole, kubernetesRole } from './role.ts';
-import type { Item, Kind, Source, Target } from '../kind.ts';
+import type { Item, ItemKind, ItemSource, ItemTarget } from '../kind.ts';
 
 const PLACE = { namespace: '', mount: 'auth/method/' };
 
 /** A role that is undefined is damaged. */
-function stored(roles: Readonly<Record<string, object | undefined>>): Source {
+function stored(roles: Readonly<Record<string, object | undefined>>): ItemSource {
   const read = (key: string): Promise<Buffer> => {
     const role = roles[key.slice('role/'.length)];
     return role
@@ -19,9 +19,9 @@ function stored(roles: Readonly<Record<string, object | undefined>>): Source {
 }
 
 /** A server that returns these bodies by their paths below `role/`, whatever is written. It records the writes. */
-function serving(bodies: Readonly<Record<string, Values>>): Target & { readonly writes: unknown[] } {
+function serving(bodies: Readonly<Record<string, Values>>): ItemTarget & { readonly writes: unknown[] } {
   const writes: unknown[] = [];
-  const request: Target['live']['node']['request'] = (method, path, options) => {
+  const request: ItemTarget['live']['node']['request'] = (method, path, options) => {
     if (method === 'POST') writes.push(options?.body);
     const data = bodies[path.slice('auth/method/role/'.length)];
     return Promise.resolve(data && { data });
@@ -38,7 +38,7 @@ function serving(bodies: Readonly<Record<string, Values>>): Target & { readonly 
 const web = (content: Values): Item<Values> => ({ name: 'web', content });
 
 describe('the fields of a stored role', () => {
-  test.each<[string, Kind<Values>, object, object]>([
+  test.each<[string, ItemKind<Values>, object, object]>([
     [
       'its HMAC key',
       appRole,

@@ -3,9 +3,9 @@ import { valuesSchema } from '../../../api/recovered.ts';
 import { ROLES } from '../../../archive/lasting-entries.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { isRecord } from '../../../base/json.ts';
-import type { Kind, Target } from '../kind.ts';
+import type { ItemKind, ItemTarget } from '../kind.ts';
 import { PLAIN_NAME, requestLive } from '../requests.ts';
-import { compareRole, isEmpty, listRoles, readRole, requireWritten, withoutEmpty } from '../role-fields.ts';
+import { compareFields, isEmpty, listRoles, readRole, requireWritten, withoutEmpty } from '../role-fields.ts';
 
 /** Deprecated fields, each with the one that replaces it. A server returns both if the role was written with the deprecated one. */
 const DEPRECATED: Readonly<Record<string, string>> = {
@@ -62,10 +62,10 @@ export const AUTH_ROLE = {
   schema: valuesSchema,
   needsSandbox: true,
   rights: ({ name }, state) => [[state === 'missing' ? 'create' : 'update', ROLES + name]],
-} satisfies Partial<Kind<Values>>;
+} satisfies Partial<ItemKind<Values>>;
 
-function roleKind(noun: string, types: readonly string[], defaults: Values): Kind<Values> {
-  const readLive = async (target: Target, name: string): Promise<Values | undefined> => {
+function roleKind(noun: string, types: readonly string[], defaults: Values): ItemKind<Values> {
+  const readLive = async (target: ItemTarget, name: string): Promise<Values | undefined> => {
     const role = await requestLive(target, 'GET', ROLES + name);
     return role && settingsOf(role, defaults);
   };
@@ -78,7 +78,7 @@ function roleKind(noun: string, types: readonly string[], defaults: Values): Kin
     list: (source) => listRoles(source, (stored) => settingsOf(stored, defaults)),
     read: (source, name) => readRole(source, ROLES + name),
     compare: async (target, { name, content }) =>
-      compareRole(await readLive(target, name), settingsOf(content, defaults)),
+      compareFields(await readLive(target, name), settingsOf(content, defaults)),
     write: async (target, { name, content }, { found }) => {
       const settings = settingsOf(content, defaults);
       await requestLive(target, 'POST', ROLES + name, replacingBody({ ...content, ...settings }, found));

@@ -5,13 +5,13 @@ import { forEachConcurrently } from '../../../base/concurrently.ts';
 import { Failure } from '../../../base/failure.ts';
 import { firstNames } from '../../../base/first-names.ts';
 import { Refused } from '../../../openbao/refusal.ts';
-import type { Kind, Target } from '../kind.ts';
+import type { ItemKind, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
 import { issuerWith, liveIssuers } from './live-ca.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
 import { liveCrlConfig, withoutRebuilds } from './rebuilds.ts';
 import { storedSetting } from './setting.ts';
-import { labelOf, readEntry, requireIntact, storedCa, type StoredIssuer } from './stored-ca.ts';
+import { displayName, readEntry, requireIntact, storedCa, type StoredIssuer } from './stored-ca.ts';
 import { storedRevocations } from './stored-revocations.ts';
 import { parseCrl, type Crl } from './x509.ts';
 
@@ -41,7 +41,7 @@ const NEAR = 20;
 const CLOCK_SKEW = 60_000;
 
 /** The CRLs of an engine. */
-export const crl: Kind<Expected> = {
+export const crl: ItemKind<Expected> = {
   ...PART_OF_CA,
   noun: ['CRL', 'CRLs'],
   folder: 'issuer/',
@@ -91,7 +91,7 @@ async function crlSigners(storage: MountStorage): Promise<Map<string, StoredIssu
   const { byId, keys } = await storedCa(storage);
   const keyIds = [...keys.values()].flatMap((key) => (key?.material === undefined ? [] : key.id));
   const signers = [...byId.values()].filter(({ signsCrls, keyId }) => signsCrls && keyIds.includes(keyId));
-  return new Map(signers.map((issuer) => [`${labelOf(issuer)}/crl`, issuer]));
+  return new Map(signers.map((issuer) => [`${displayName(issuer)}/crl`, issuer]));
 }
 
 async function readNumbers(
@@ -105,7 +105,7 @@ async function readNumbers(
   return { lastNumber: numbers.last_complete_number_map[crlId] ?? nextNumber - 1, nextNumber };
 }
 
-async function liveCrl(target: Target, { certificate }: Expected): Promise<Crl | undefined> {
+async function liveCrl(target: ItemTarget, { certificate }: Expected): Promise<Crl | undefined> {
   const issuer = issuerWith(await liveIssuers(target), certificate);
   if (issuer === undefined) return undefined;
   const path = `issuer/${issuer.issuer_id}/crl`;
@@ -130,7 +130,7 @@ function isBehind({ number }: Crl, { lastNumber }: Expected): boolean {
   return number < lastNumber && lastNumber <= MAX_NUMBER;
 }
 
-async function raiseNumber(target: Target, distance: number): Promise<void> {
+async function raiseNumber(target: ItemTarget, distance: number): Promise<void> {
   const build = (path: string, times: number): Promise<void> =>
     forEachConcurrently(Array.from({ length: times }), async () => {
       await requestLive(target, 'GET', path);

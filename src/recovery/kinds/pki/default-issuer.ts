@@ -1,7 +1,7 @@
 /** Which issuer is the default. An engine that has one keeps it, although an import can change it. */
 import * as z from 'zod';
 import { Failure } from '../../../base/failure.ts';
-import type { Kind, Target } from '../kind.ts';
+import type { ItemKind, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
 import {
   issuerWith,
@@ -13,7 +13,7 @@ import {
   type LiveIssuer,
 } from './live-ca.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
-import { labelOf, requireIntact, storedCa, type StoredCa } from './stored-ca.ts';
+import { displayName, requireIntact, storedCa, type StoredCa } from './stored-ca.ts';
 import { subjectKeyIdOf } from './x509.ts';
 
 const schema = z.object({ certificate: z.string(), followsLatest: z.boolean() });
@@ -29,7 +29,7 @@ export function defaultsOf({ defaultIssuer, followsLatest }: StoredCa): Defaults
 }
 
 /** The default of an engine. It is written first, since a server makes the first issuer that has a key its default. */
-export const defaultIssuer: Kind<z.output<typeof schema>> = {
+export const defaultIssuer: ItemKind<z.output<typeof schema>> = {
   ...PART_OF_CA,
   noun: ['default issuer', 'default issuers'],
   folder: 'issuer/',
@@ -38,7 +38,9 @@ export const defaultIssuer: Kind<z.output<typeof schema>> = {
   list: async ({ storage }) => {
     const { defaultIssuer: issuer, followsLatest } = await storedCa(storage);
     if (issuer === undefined) return new Map();
-    return new Map([['default', { default: labelOf(issuer), default_follows_latest_issuer: followsLatest }]]);
+    return new Map([
+      ['default', { default: displayName(issuer), default_follows_latest_issuer: followsLatest }],
+    ]);
   },
   read: async ({ storage }) => {
     const { defaultIssuer: issuer, followsLatest } = await storedCa(storage);
@@ -67,7 +69,7 @@ export const defaultIssuer: Kind<z.output<typeof schema>> = {
  * For the import of a key, or of an issuer whose key is there.
  * @throws {Failure} `config` if that could make another issuer the default than that of the backup
  */
-export async function requireDefault(target: Target, { hasDefault }: Defaults): Promise<void> {
+export async function requireDefault(target: ItemTarget, { hasDefault }: Defaults): Promise<void> {
   if (hasDefault && (await liveDefault(target)).default === '')
     throw new Failure('config', 'the default issuer has to come back first');
 }
@@ -77,7 +79,7 @@ export async function requireDefault(target: Target, { hasDefault }: Defaults): 
  * @throws {Failure} `config` if that is not certain
  */
 export async function importIssuer(
-  target: Target,
+  target: ItemTarget,
   certificate: string,
   defaults: Defaults,
 ): Promise<LiveIssuer> {
@@ -105,18 +107,18 @@ export async function importIssuer(
   }
 }
 
-async function hasKey(target: Target, certificate: string): Promise<boolean> {
+async function hasKey(target: ItemTarget, certificate: string): Promise<boolean> {
   const wanted = subjectKeyIdOf(certificate);
   // A key that the server does not identify may be the one.
   return (await liveKeys(target)).some(({ subject_key_id: id = wanted }) => id === wanted);
 }
 
-async function importCertificate(target: Target, certificate: string): Promise<LiveIssuer> {
+async function importCertificate(target: ItemTarget, certificate: string): Promise<LiveIssuer> {
   await requestLive(target, 'POST', 'issuers/import/cert', { pem_bundle: certificate });
   return requireIssuer(await liveIssuers(target), certificate);
 }
 
-async function setDefault(target: Target, id: string, followsLatest: boolean): Promise<void> {
+async function setDefault(target: ItemTarget, id: string, followsLatest: boolean): Promise<void> {
   await requestLive(target, 'POST', 'config/issuers', {
     default: id,
     default_follows_latest_issuer: followsLatest,

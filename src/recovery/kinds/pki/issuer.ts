@@ -3,8 +3,8 @@ import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import { valuesSchema } from '../../../api/recovered.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
-import type { Kind } from '../kind.ts';
-import { compareRole, isEmpty, withoutEmpty } from '../role-fields.ts';
+import type { ItemKind } from '../kind.ts';
+import { compareFields, isEmpty, withoutEmpty } from '../role-fields.ts';
 import { defaultsOf, defaultsSchema, importIssuer } from './default-issuer.ts';
 import { issuerWith, liveIssuers, updateIssuer, type LiveIssuer } from './live-ca.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
@@ -23,7 +23,7 @@ type Issuer = z.output<typeof schema>;
 const ISSUING = 'issuing-certificates';
 
 /** The issuers of an engine. */
-export const issuer: Kind<Issuer> = {
+export const issuer: ItemKind<Issuer> = {
   ...PART_OF_CA,
   noun: ['issuer', 'issuers'],
   folder: 'issuer/',
@@ -51,7 +51,7 @@ export const issuer: Kind<Issuer> = {
     if (live === undefined) return { state: 'missing', details };
     const wanted = wantedOf(content, all, live);
     const found = Object.fromEntries(Object.keys(wanted).map((field) => [field, live[field]]));
-    const comparison = compareRole(found, wanted);
+    const comparison = compareFields(found, wanted);
     return comparison.state === 'changed' && isAsImported(content, live)
       ? { state: 'incomplete', details }
       : comparison;

@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import { UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
-import type { Kind } from '../kind.ts';
+import type { ItemKind } from '../kind.ts';
 import { hideServerText, requestLive } from '../requests.ts';
 import { defaultsOf, defaultsSchema, requireDefault } from './default-issuer.ts';
 import { liveKeys } from './live-ca.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
-import { requireIntact, storedCa, type StoredKey } from './stored-ca.ts';
+import { requireIntact, storedCa, type StoredPrivateKey } from './stored-ca.ts';
 
 const schema = z.object({
   id: z.string(),
@@ -15,7 +15,7 @@ const schema = z.object({
 });
 
 /** The private keys of an engine, also those that have no issuer yet. A server joins a key and its issuers by itself. */
-export const issuerKey: Kind<z.output<typeof schema>> = {
+export const issuerKey: ItemKind<z.output<typeof schema>> = {
   ...PART_OF_CA,
   noun: ['issuer key', 'issuer keys'],
   folder: 'key/',
@@ -54,7 +54,7 @@ export const issuerKey: Kind<z.output<typeof schema>> = {
   },
 };
 
-function fieldsOf(key: StoredKey | undefined): Values {
+function fieldsOf(key: StoredPrivateKey | undefined): Values {
   if (key === undefined) return { damaged: true };
   return key.material === undefined ? { managed: true } : { subject_key_id: key.material.subjectKeyId };
 }

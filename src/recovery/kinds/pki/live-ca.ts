@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { Failure } from '../../../base/failure.ts';
-import type { Target } from '../kind.ts';
+import type { ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
 import { withoutEmpty } from '../role-fields.ts';
 import { defaultSchema } from './stored-ca.ts';
@@ -28,7 +28,7 @@ const keySchema = z.object({
 /** An issuer, with all fields of the API. */
 export type LiveIssuer = z.output<typeof issuerSchema>;
 
-async function readAll<T>(target: Target, folder: 'issuer' | 'key', schema: z.ZodType<T>): Promise<T[]> {
+async function readAll<T>(target: ItemTarget, folder: 'issuer' | 'key', schema: z.ZodType<T>): Promise<T[]> {
   const all: T[] = [];
   for (const id of listSchema.parse(await requestLive(target, 'LIST', `${folder}s`))?.keys ?? [])
     all.push(schema.parse(await requestLive(target, 'GET', `${folder}/${id}`)));
@@ -36,12 +36,12 @@ async function readAll<T>(target: Target, folder: 'issuer' | 'key', schema: z.Zo
 }
 
 /** All issuers of the engine. */
-export function liveIssuers(target: Target): Promise<LiveIssuer[]> {
+export function liveIssuers(target: ItemTarget): Promise<LiveIssuer[]> {
   return readAll(target, 'issuer', issuerSchema);
 }
 
 /** All keys of the engine. */
-export function liveKeys(target: Target): Promise<z.output<typeof keySchema>[]> {
+export function liveKeys(target: ItemTarget): Promise<z.output<typeof keySchema>[]> {
   return readAll(target, 'key', keySchema);
 }
 
@@ -61,16 +61,16 @@ export function requireIssuer(issuers: readonly LiveIssuer[], certificate: strin
 }
 
 /** Changes some fields of an issuer. A write resets each field that it does not have, and refuses an empty name. */
-export async function updateIssuer(target: Target, live: LiveIssuer, changes: Values): Promise<void> {
+export async function updateIssuer(target: ItemTarget, live: LiveIssuer, changes: Values): Promise<void> {
   await requestLive(target, 'POST', `issuer/${live.issuer_id}`, withoutEmpty({ ...live, ...changes }));
 }
 
 /** The engine's `config/issuers`. Without a default issuer, `default` is empty. */
-export async function liveDefault(target: Target): Promise<z.output<typeof defaultSchema>> {
+export async function liveDefault(target: ItemTarget): Promise<z.output<typeof defaultSchema>> {
   return defaultSchema.parse(await requestLive(target, 'GET', 'config/issuers'));
 }
 
 /** For a request that puts a setting back, which Ctrl-C must not stop. */
-export function uninterrupted(target: Target): Target {
+export function uninterrupted(target: ItemTarget): ItemTarget {
   return { ...target, live: { ...target.live, signal: new AbortController().signal } };
 }

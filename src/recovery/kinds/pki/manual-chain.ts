@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { MountStorage, Values } from '../../../archive/opened-backup.ts';
-import type { Kind } from '../kind.ts';
+import type { ItemKind } from '../kind.ts';
 import { issuerWith, liveIssuers, requireIssuer, updateIssuer } from './live-ca.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
 import {
@@ -10,12 +10,12 @@ import {
   withLabels,
   withLiveIds,
 } from './references.ts';
-import { labelOf, requireIntact, storedCa } from './stored-ca.ts';
+import { displayName, requireIntact, storedCa } from './stored-ca.ts';
 
 const schema = referringSchema.extend({ certificate: z.string() });
 
 /** The `manual_chain` of an issuer. It is written after the keys, since Vault tests a chain by signing with it. */
-export const manualChain: Kind<z.output<typeof schema>> = {
+export const manualChain: ItemKind<z.output<typeof schema>> = {
   ...PART_OF_CA,
   noun: ['manual chain', 'manual chains'],
   folder: 'issuer/',
@@ -51,7 +51,7 @@ async function chainsIn(
     [...byId.values()].flatMap((issuer) => {
       // A chain keeps the ID of an issuer that was deleted, but no write accepts it.
       const fields = { manual_chain: issuer.manualChain.filter((id) => byId.has(id)) };
-      const name = `${labelOf(issuer)}/manual_chain`;
+      const name = `${displayName(issuer)}/manual_chain`;
       return fields.manual_chain.length === 0
         ? []
         : [[name, { certificate: issuer.certificate, fields }] as const];

@@ -1,4 +1,4 @@
-import type { Kind, Right } from '../kind.ts';
+import type { ItemKind, Right } from '../kind.ts';
 
 /** A token that could bring back a key but not the revocations would make revoked certificates valid, so each part needs all. */
 const RIGHTS: readonly Right[] = [
@@ -23,4 +23,4 @@ export const PART_OF_CA = {
   types: ['pki'],
   onlyWithMount: 'a CA without its revocations would make revoked certificates valid again',
   rights: () => RIGHTS,
-} satisfies Partial<Kind>;
+} satisfies Partial<ItemKind>;

@@ -8,7 +8,7 @@ import * as z from 'zod';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { parseJson } from '../../../base/json.ts';
 import { parseDuration } from '../../../base/units.ts';
-import type { Target } from '../kind.ts';
+import type { ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
 import { uninterrupted } from './live-ca.ts';
 
@@ -23,7 +23,7 @@ const savedSchema = z.tuple([z.boolean(), z.boolean(), z.string(), z.string()]);
 const MARKED = /^\d+\.0{9}(\d+)s$/;
 
 /** The engine's `config/crl`. */
-export async function liveCrlConfig(target: Target): Promise<z.output<typeof configSchema> & Values> {
+export async function liveCrlConfig(target: ItemTarget): Promise<z.output<typeof configSchema> & Values> {
   return configSchema.loose().parse(await requestLive(target, 'GET', 'config/crl'));
 }
 
@@ -39,7 +39,7 @@ export function replacedSettings(config: Values): Values | undefined {
 }
 
 /** Puts back what {@link withoutRebuilds} has replaced. The server then rebuilds the CRL. */
-export async function resumeRebuilds(target: Target): Promise<void> {
+export async function resumeRebuilds(target: ItemTarget): Promise<void> {
   const settings = replacedSettings(await liveCrlConfig(target));
   if (settings !== undefined) await requestLive(target, 'POST', 'config/crl', settings);
 }
@@ -49,7 +49,7 @@ export async function resumeRebuilds(target: Target): Promise<void> {
  * @param needsDelta whether the task builds delta CRLs
  */
 export async function withoutRebuilds(
-  target: Target,
+  target: ItemTarget,
   { needsDelta }: { readonly needsDelta: boolean },
   task: () => Promise<void>,
 ): Promise<void> {

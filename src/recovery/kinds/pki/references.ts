@@ -3,10 +3,10 @@ import * as z from 'zod';
 import { valuesSchema } from '../../../api/recovered.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { mapValues } from '../../../base/map-values.ts';
-import type { Comparison, Target } from '../kind.ts';
-import { compareRole } from '../role-fields.ts';
+import type { ItemComparison, ItemTarget } from '../kind.ts';
+import { compareFields } from '../role-fields.ts';
 import { issuerWith, liveIssuers, requireIssuer, type LiveIssuer } from './live-ca.ts';
-import { labelOf, type StoredCa } from './stored-ca.ts';
+import { displayName, type StoredCa } from './stored-ca.ts';
 
 const REFERRING = new Set(['manual_chain', 'issuer_ref', 'allowed_issuers']);
 
@@ -30,7 +30,7 @@ function replaceReferences(fields: Values, replacements: ReadonlyMap<unknown, st
 
 /** For `Kind.list`: the fields with labels in place of IDs, which a recovery changes. */
 export function withLabels(ca: StoredCa, fields: Values): Values {
-  return replaceReferences(fields, new Map(Array.from(ca.byId, ([id, issuer]) => [id, labelOf(issuer)])));
+  return replaceReferences(fields, new Map(Array.from(ca.byId, ([id, issuer]) => [id, displayName(issuer)])));
 }
 
 /** For `Kind.read`: adds the certificates by which the issuers are found again. */
@@ -39,18 +39,22 @@ export function withCertificates(ca: StoredCa, fields: Values): Referring {
   return { fields, issuers: Object.fromEntries(issuers.map(({ id, certificate }) => [id, certificate])) };
 }
 
-async function issuersFor(target: Target, { issuers }: Referring): Promise<LiveIssuer[]> {
+async function issuersFor(target: ItemTarget, { issuers }: Referring): Promise<LiveIssuer[]> {
   return Object.keys(issuers).length === 0 ? [] : liveIssuers(target);
 }
 
 /** Compares live fields with those of the backup. An issuer's new ID is no change, and an ID that leads nowhere is to be repaired. */
-export async function compareReferring(target: Target, live: Values, backup: Referring): Promise<Comparison> {
+export async function compareReferring(
+  target: ItemTarget,
+  live: Values,
+  backup: Referring,
+): Promise<ItemComparison> {
   const issuers = await issuersFor(target, backup);
   const oldIds = Object.entries(backup.issuers).flatMap(([id, certificate]) => {
     const issuer = issuerWith(issuers, certificate);
     return issuer === undefined ? [] : [[issuer.issuer_id, id] as const];
   });
-  const comparison = compareRole(replaceReferences(live, new Map(oldIds)), backup.fields);
+  const comparison = compareFields(replaceReferences(live, new Map(oldIds)), backup.fields);
   const known = new Set(issuers.flatMap(({ issuer_id: id, issuer_name: name }) => [id, name]));
   const isBroken = referencesIn(live).some((id) => Object.hasOwn(backup.issuers, id) && !known.has(id));
   return comparison.state === 'same' && isBroken
@@ -62,7 +66,7 @@ export async function compareReferring(target: Target, live: Values, backup: Ref
  * The fields for a write, with the IDs that the issuers have now. An old ID stays where it has become the issuer's name.
  * @throws {Failure} `config` if the engine lacks one of the issuers
  */
-export async function withLiveIds(target: Target, backup: Referring): Promise<Values> {
+export async function withLiveIds(target: ItemTarget, backup: Referring): Promise<Values> {
   const issuers = await issuersFor(target, backup);
   const live = mapValues(backup.issuers, (certificate) => requireIssuer(issuers, certificate));
   const moved = Object.entries(live).filter(([id, { issuer_name: name }]) => name !== id);

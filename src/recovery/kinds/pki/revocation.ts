@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import { Failure } from '../../../base/failure.ts';
 import { Refused } from '../../../openbao/refusal.ts';
-import type { Kind, Target } from '../kind.ts';
+import type { ItemKind, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
 import { issuerWith, liveIssuers, requireIssuer } from './live-ca.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
@@ -26,7 +26,7 @@ const schema = z.object({
 const FEW = 20;
 
 /** The revoked certificates of an engine, by serial number. */
-export const revocation: Kind<z.output<typeof schema>> = {
+export const revocation: ItemKind<z.output<typeof schema>> = {
   ...PART_OF_CA,
   noun: ['revocation', 'revocations'],
   folder: 'cert/',
@@ -74,22 +74,22 @@ export const revocation: Kind<z.output<typeof schema>> = {
   },
 };
 
-async function isRevoked(target: Target, serial: string): Promise<boolean> {
+async function isRevoked(target: ItemTarget, serial: string): Promise<boolean> {
   return Number((await requestLive(target, 'GET', `cert/${serial}`))?.['revocation_time']) > 0;
 }
 
-async function isRevokedIssuer(target: Target, certificate: string): Promise<boolean> {
+async function isRevokedIssuer(target: ItemTarget, certificate: string): Promise<boolean> {
   return issuerWith(await liveIssuers(target), certificate)?.revoked === true;
 }
 
-async function hasLiveSigner(target: Target, certificate: string): Promise<boolean> {
+async function hasLiveSigner(target: ItemTarget, certificate: string): Promise<boolean> {
   const parsed = new X509Certificate(certificate);
   return (await liveIssuers(target)).some((issuer) =>
     isSignedBy(parsed, new X509Certificate(issuer.certificate)),
   );
 }
 
-async function revokeIssuer(target: Target, certificate: string): Promise<void> {
+async function revokeIssuer(target: ItemTarget, certificate: string): Promise<void> {
   const { issuer_id: id } = requireIssuer(await liveIssuers(target), certificate);
   // An issuer without a key gets on its parent's CRL only if the engine lists its certificate as issued. This request is refused, but does that.
   await requestLive(target, 'POST', 'revoke', { certificate }).catch((error: unknown) => {

@@ -1,5 +1,5 @@
 import type { Values } from '../../../archive/opened-backup.ts';
-import type { Kind, Target } from '../kind.ts';
+import type { ItemKind, ItemTarget } from '../kind.ts';
 import { ifMissing, PLAIN_NAME, requestLive } from '../requests.ts';
 import { listRoles, readRole, requireWritten } from '../role-fields.ts';
 import { liveDefault, liveIssuers } from './live-ca.ts';
@@ -57,15 +57,15 @@ function withBitsOf(role: Values, other: Values): Values {
   return { ...role, signature_bits: other['signature_bits'] };
 }
 
-async function hasIssuerOf(target: Target, { issuer_ref: reference }: Values): Promise<boolean> {
+async function hasIssuerOf(target: ItemTarget, { issuer_ref: reference }: Values): Promise<boolean> {
   if (reference === 'default') return (await liveDefault(target)).default !== '';
   return (await liveIssuers(target)).some(
     ({ issuer_id: id, issuer_name: name }) => reference === id || reference === name,
   );
 }
 
-function roleKind(noun: Kind['noun'], folder: string, storedIn: string): Kind<Referring> {
-  const readLive = async (target: Target, name: string, wanted: Values): Promise<Values | undefined> => {
+function roleKind(noun: ItemKind['noun'], folder: string, storedIn: string): ItemKind<Referring> {
+  const readLive = async (target: ItemTarget, name: string, wanted: Values): Promise<Values | undefined> => {
     const role = await requestLive(target, 'GET', folder + name).catch(ifMissing);
     return role && writable(isDefaultBits(role) && isDefaultBits(wanted) ? withBitsOf(role, wanted) : role);
   };

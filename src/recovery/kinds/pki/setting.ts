@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { valuesSchema } from '../../../api/recovered.ts';
 import type { MountStorage, Values } from '../../../archive/opened-backup.ts';
 import { parseDuration } from '../../../base/units.ts';
-import type { Kind, Target } from '../kind.ts';
+import type { ItemKind, ItemTarget } from '../kind.ts';
 import { oncePer } from '../once-per.ts';
 import { ifMissing, requestLive } from '../requests.ts';
 import { withoutEmpty } from '../role-fields.ts';
@@ -71,7 +71,7 @@ function fromStored(stored: Values): Values {
   );
 }
 
-async function liveSetting(target: Target, name: string): Promise<Values> {
+async function liveSetting(target: ItemTarget, name: string): Promise<Values> {
   const live = (await requestLive(target, 'GET', `config/${name}`).catch(ifMissing)) ?? {};
   const { pause_duration: pause } = live;
   const inMilliseconds =
@@ -100,7 +100,7 @@ function defaultOf(field: string, value: unknown): unknown {
 }
 
 /** URLs, and the settings of CRLs, the cluster, ACME and auto-tidy. */
-export const pkiSetting: Kind<Referring> = {
+export const pkiSetting: ItemKind<Referring> = {
   noun: ['PKI setting', 'PKI settings'],
   types: ['pki'],
   folder: 'config/',

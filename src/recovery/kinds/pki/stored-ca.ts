@@ -23,7 +23,7 @@ export interface StoredIssuer {
 }
 
 /** A private key. */
-export interface StoredKey {
+export interface StoredPrivateKey {
   readonly id: string;
   /** Empty if it has none. */
   readonly name: string;
@@ -31,11 +31,11 @@ export interface StoredKey {
   readonly material?: { readonly privateKey: string; readonly subjectKeyId: string };
 }
 
-/** Issuers and keys are listed by {@link labelOf}. One that is damaged is undefined, and listed by its ID. */
+/** Issuers and keys are listed by {@link displayName}. One that is damaged is undefined, and listed by its ID. */
 export interface StoredCa {
   readonly issuers: ReadonlyMap<string, StoredIssuer | undefined>;
   /** The default key is the first. */
-  readonly keys: ReadonlyMap<string, StoredKey | undefined>;
+  readonly keys: ReadonlyMap<string, StoredPrivateKey | undefined>;
   /** The issuers that are not damaged. */
   readonly byId: ReadonlyMap<string, StoredIssuer>;
   readonly defaultIssuer: StoredIssuer | undefined;
@@ -109,11 +109,13 @@ const keySchema = z
     private_key_type: z.string(),
     private_key: z.string(),
   })
-  .transform(({ id, name, private_key_type: type, private_key: privateKey }): StoredKey | undefined => {
-    if (type === 'ManagedPrivateKey') return { id, name };
-    const subjectKeyId = subjectKeyIdOf(privateKey);
-    return subjectKeyId === undefined ? undefined : { id, name, material: { privateKey, subjectKeyId } };
-  });
+  .transform(
+    ({ id, name, private_key_type: type, private_key: privateKey }): StoredPrivateKey | undefined => {
+      if (type === 'ManagedPrivateKey') return { id, name };
+      const subjectKeyId = subjectKeyIdOf(privateKey);
+      return subjectKeyId === undefined ? undefined : { id, name, material: { privateKey, subjectKeyId } };
+    },
+  );
 
 /** The entries `config/issuers` and `config/keys`. The API shows them as they are stored. */
 export const defaultSchema = z.object({
@@ -127,7 +129,7 @@ const bundleSchema = z.looseObject({
 });
 
 /** What a user calls an issuer or a key. One without a name gets its ID as its name when it comes back, so this stays the same. */
-export function labelOf({ id, name }: { readonly id: string; readonly name: string }): string {
+export function displayName({ id, name }: { readonly id: string; readonly name: string }): string {
   return name === '' ? id : name;
 }
 
@@ -168,12 +170,12 @@ type ById<T> = readonly (readonly [id: string, T | undefined])[];
 
 interface Entries {
   readonly issuers: ById<StoredIssuer>;
-  readonly keys: ById<StoredKey>;
+  readonly keys: ById<StoredPrivateKey>;
   readonly defaults: z.output<typeof defaultSchema> | undefined;
 }
 
-function byLabel<T extends StoredIssuer | StoredKey>(entries: ById<T>): Map<string, T | undefined> {
-  return new Map(entries.map(([id, entry]) => [entry === undefined ? id : labelOf(entry), entry]));
+function byLabel<T extends StoredIssuer | StoredPrivateKey>(entries: ById<T>): Map<string, T | undefined> {
+  return new Map(entries.map(([id, entry]) => [entry === undefined ? id : displayName(entry), entry]));
 }
 
 async function readFolders(storage: MountStorage): Promise<Entries> {

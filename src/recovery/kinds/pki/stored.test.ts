@@ -2,7 +2,7 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import { UnreadableEntry, type OpenedBackup } from '../../../archive/opened-backup.ts';
 import { authority } from '../../../base/testing/certificates.ts';
-import type { Source } from '../kind.ts';
+import type { ItemSource } from '../kind.ts';
 import { crl } from './crl.ts';
 import { defaultIssuer } from './default-issuer.ts';
 import { issuer } from './issuer.ts';
@@ -16,7 +16,7 @@ const ca = await authority();
 const leaf = await ca.issue('web.example');
 
 /** An engine with these entries. One that is null cannot be decrypted. */
-function engine(entries: Readonly<Record<string, object | null>>): Source {
+function engine(entries: Readonly<Record<string, object | null>>): ItemSource {
   const read = (key: string): Buffer | undefined => {
     if (entries[key] === null) throw new UnreadableEntry('damaged');
     return entries[key] && Buffer.from(JSON.stringify(entries[key]));
@@ -25,7 +25,7 @@ function engine(entries: Readonly<Record<string, object | null>>): Source {
   return { namespace: '', mount: 'pki/', backup: {} as OpenedBackup, storage };
 }
 
-async function pathsIn(source: Source): Promise<string[]> {
+async function pathsIn(source: ItemSource): Promise<string[]> {
   const lists = PKI_KINDS.map(async (kind) =>
     Array.from((await kind.list(source)).keys(), (name) => kind.folder + name),
   );

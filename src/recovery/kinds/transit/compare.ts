@@ -7,9 +7,9 @@ import * as z from 'zod';
 import { formatTime } from '../../../base/units.ts';
 import { baoCommand } from '../../kv-commands.ts';
 import { ignoreForbidden } from '../../live/permissions.ts';
-import type { Comparison, Target } from '../kind.ts';
+import type { ItemComparison, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
-import type { KeyVersion, StoredKey } from './stored.ts';
+import type { KeyVersion, StoredTransitKey } from './stored.ts';
 
 const MESSAGE = Buffer.from('Is this the key of the backup?');
 /** Versions in one request. Each has four strings, and OpenBao accepts 1,000 in a body by default. */
@@ -38,16 +38,20 @@ type LiveKey = z.output<typeof liveSchema>;
 
 /** Both keys, and where the live one is. */
 interface Pair {
-  readonly target: Target;
+  readonly target: ItemTarget;
   readonly name: string;
-  readonly key: StoredKey;
+  readonly key: StoredTransitKey;
   readonly live: LiveKey;
 }
 
-const taken = (...details: string[]): Comparison => ({ state: 'taken', details });
+const taken = (...details: string[]): ItemComparison => ({ state: 'taken', details });
 
 /** See `Kind.compare`. It returns `same` only if the live key is proven to have all versions of the backup's. */
-export async function compareKey(target: Target, name: string, key: StoredKey): Promise<Comparison> {
+export async function compareKey(
+  target: ItemTarget,
+  name: string,
+  key: StoredTransitKey,
+): Promise<ItemComparison> {
   const live = liveSchema.optional().parse(await requestLive(target, 'GET', `keys/${name}`));
   if (live === undefined) {
     const undo = `It was soft-deleted, and comes back so. To use it: ${undoCommand(target, name)}`;
@@ -65,7 +69,7 @@ export async function compareKey(target: Target, name: string, key: StoredKey): 
 }
 
 /** A soft-deleted key verifies nothing. If the backup has it in that state too, no use of it was lost. */
-function compareSoftDeleted({ target, name, key }: Pair): Comparison {
+function compareSoftDeleted({ target, name, key }: Pair): ItemComparison {
   const details = [
     'The live key is soft-deleted, so it cannot be compared.',
     `To undo that: ${undoCommand(target, name)}`,
@@ -74,7 +78,7 @@ function compareSoftDeleted({ target, name, key }: Pair): Comparison {
 }
 
 /** A key only gets new versions at its end, so two keys that share a version have had the same earlier ones. */
-async function compareVersions(pair: Pair, usable: readonly KeyVersion[]): Promise<Comparison> {
+async function compareVersions(pair: Pair, usable: readonly KeyVersion[]): Promise<ItemComparison> {
   const { target, name, key, live } = pair;
   const lacking = key.versions.filter(
     ({ number }) => number < live.min_available_version || number > live.latest_version,
@@ -97,7 +101,7 @@ async function compareVersions(pair: Pair, usable: readonly KeyVersion[]): Promi
 }
 
 /** For each version, whether the live key has it. */
-async function verify(target: Target, name: string, versions: readonly KeyVersion[]): Promise<boolean[]> {
+async function verify(target: ItemTarget, name: string, versions: readonly KeyVersion[]): Promise<boolean[]> {
   const results: boolean[] = [];
   for (let start = 0; start < versions.length; start += BATCH) {
     const batch = versions.slice(start, start + BATCH).map(({ number, hmacKey = '' }) => ({
@@ -110,7 +114,7 @@ async function verify(target: Target, name: string, versions: readonly KeyVersio
   return results;
 }
 
-function differsAt({ live }: Pair, { number, created }: KeyVersion): Comparison {
+function differsAt({ live }: Pair, { number, created }: KeyVersion): ItemComparison {
   const liveCreated = live.keys[number] ?? created;
   const times =
     liveCreated === created
@@ -126,11 +130,11 @@ function describeDisabled({ target, name }: Pair, disabled: readonly KeyVersion[
   return [`The live key does not allow ${describeVersions(disabled)} now. To allow that: ${command}`];
 }
 
-function undoCommand({ namespace, mount }: Target, name: string): string {
+function undoCommand({ namespace, mount }: ItemTarget, name: string): string {
   return baoCommand('write -f', namespace, [`${mount}keys/${name}/soft-delete-restore`]);
 }
 
-function describeKey({ type = 'unknown type', versions }: StoredKey): string {
+function describeKey({ type = 'unknown type', versions }: StoredTransitKey): string {
   const latest = describeTime(versions.at(-1)?.created ?? 0);
   return `${type}, ${describeVersions(versions)}, ${versions.length > 1 ? 'last rotated' : 'created'} ${latest}`;
 }

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { UnreadableEntry, type OpenedBackup } from '../../../archive/opened-backup.ts';
 import { asFailure } from '../../../base/failure.ts';
 import { refused } from '../../../openbao/refusal.ts';
-import type { Source, Target } from '../kind.ts';
+import type { ItemSource, ItemTarget } from '../kind.ts';
 import { transitConfig, transitKey } from './key.ts';
 
 /** Longer than any number of JavaScript. */
@@ -32,7 +32,7 @@ function policy(usable: readonly number[] = [1, 2, 3], more = {}): string {
   });
 }
 
-function source(entries: Readonly<Record<string, string>>): Source {
+function source(entries: Readonly<Record<string, string>>): ItemSource {
   const read = (key: string): Promise<Buffer | undefined> => {
     const value = entries[key];
     if (value === DAMAGED) return Promise.reject(new UnreadableEntry('damaged'));
@@ -55,7 +55,7 @@ async function restore(
   refusal?: { readonly status: number; readonly body: string },
 ): Promise<string> {
   const bodies: unknown[] = [];
-  const request: Target['live']['node']['request'] = (method, path, options) => {
+  const request: ItemTarget['live']['node']['request'] = (method, path, options) => {
     if (path === 'sys/health') return Promise.resolve(HEALTH[server]);
     if (refusal) return Promise.reject(refused({ server: 'bao', method, path, ...refusal }));
     bodies.push(options?.body);

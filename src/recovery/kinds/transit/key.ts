@@ -5,16 +5,16 @@ import { healthSchema } from '../../../openbao/node.ts';
 import { isRefusedFor, Refused } from '../../../openbao/refusal.ts';
 import { readHealth } from '../../live/identity.ts';
 import { ignoreForbidden } from '../../live/permissions.ts';
-import type { Kind } from '../kind.ts';
+import type { ItemKind } from '../kind.ts';
 import { hideServerText, PLAIN_NAME, requestLive } from '../requests.ts';
 import { textOf } from '../stored-text.ts';
 import { compareKey } from './compare.ts';
-import { entriesSchema, fieldsOf, parseKey, restorable, type Entries } from './stored.ts';
+import { entriesSchema, apiFields, parseKey, restorable, type Entries } from './stored.ts';
 
 const POLICY = 'policy/';
 
 /** The keys of a transit engine. They come back through its endpoint `restore`, which refuses a name that exists. */
-export const transitKey: Kind<Entries> = {
+export const transitKey: ItemKind<Entries> = {
   noun: ['transit key', 'transit keys'],
   types: ['transit'],
   folder: 'keys/',
@@ -29,7 +29,7 @@ export const transitKey: Kind<Entries> = {
     for (const entry of storage.keys.filter((each) => each.startsWith(POLICY))) {
       const name = entry.slice(POLICY.length);
       // The engine makes `import/wrapping-key` for itself, and no endpoint takes it back.
-      if (!name.includes('/')) keys.set(name, fieldsOf(await textOf(storage, entry)) ?? { damaged: true });
+      if (!name.includes('/')) keys.set(name, apiFields(await textOf(storage, entry)) ?? { damaged: true });
     }
     return keys;
   },
@@ -59,7 +59,7 @@ export const transitKey: Kind<Entries> = {
 const configSchema = z.object({ disable_upsert: z.boolean() });
 
 /** `config/keys`, unless it is the default. It keeps `encrypt` from creating a key in the place of one that is not back yet. */
-export const transitConfig: Kind<z.output<typeof configSchema>> = {
+export const transitConfig: ItemKind<z.output<typeof configSchema>> = {
   noun: ['transit setting', 'transit settings'],
   types: ['transit'],
   folder: 'config/',

@@ -6,14 +6,14 @@ import { UnreadableEntry, type Values } from '../../../archive/opened-backup.ts'
 import { Failure } from '../../../base/failure.ts';
 import { parseExactJson, parseJson } from '../../../base/json.ts';
 import { mapValues } from '../../../base/map-values.ts';
-import type { Health } from '../../../openbao/node.ts';
+import type { ServerHealth } from '../../../openbao/node.ts';
 
 /** Both entries as text, since JavaScript would round the numbers of an asymmetric key. An unreadable entry is empty. */
 export const entriesSchema = z.object({ policy: z.string(), archive: z.string() });
 /** See {@link entriesSchema}. */
 export type Entries = z.output<typeof entriesSchema>;
 
-type Product = Health['product'];
+type Product = ServerHealth['product'];
 
 const versionSchema = z.object({
   key: z.string().nullish(),
@@ -76,7 +76,7 @@ export interface KeyVersion {
 }
 
 /** A key with all versions that were not trimmed. */
-export interface StoredKey {
+export interface StoredTransitKey {
   /** As in the API; undefined for a type that is newer than this program, or of Vault Enterprise. */
   readonly type: string | undefined;
   /** The server that has stored it. */
@@ -95,7 +95,7 @@ const typeOf = (policy: Policy): string | undefined => TYPES[productOf(policy)][
  * and reading `backup/NAME` changes `backup_info`, so those are left out.
  * @returns undefined if the policy is damaged
  */
-export function fieldsOf(text: string): Values | undefined {
+export function apiFields(text: string): Values | undefined {
   const policy = policySchema.safeParse(parseJson(text)).data;
   if (policy === undefined) return undefined;
   const { Imported: isImported, AllowImportedKeyRotation: mayRotate, ...fields } = policy;
@@ -117,7 +117,7 @@ function digestOfVersion(version: StoredVersion): string {
 }
 
 /** @throws {UnreadableEntry} if the key cannot come back with all its versions */
-export function parseKey(entries: Entries): StoredKey {
+export function parseKey(entries: Entries): StoredTransitKey {
   const policy = policyOf(entries);
   const type = typeOf(policy);
   const versions = Array.from(versionsOf(policy, entries.archive), ([number, version]): KeyVersion => {

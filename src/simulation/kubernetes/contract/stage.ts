@@ -1,12 +1,12 @@
-import { KubeClient, type Selection } from '../../../kube/client.ts';
-import type { Connection } from '../../../kube/connection.ts';
+import { KubeClient, type ObjectSelection } from '../../../kube/client.ts';
+import type { KubeConnection } from '../../../kube/connection.ts';
 import { KubeFailure } from '../../../kube/failure.ts';
 import { Pod } from '../../../kube/kinds.ts';
 import type { Kind, KubeObject, Ref, Stored } from '../../../kube/object.ts';
 
 /** A Kubernetes that is held to the contract: a real one, or the simulated one. */
 export interface Subject {
-  readonly connection: Connection;
+  readonly connection: KubeConnection;
   /** It exists, and scenarios may share it. */
   readonly namespace: string;
   /** Lets milliseconds pass on the clock of the cluster. */
@@ -19,7 +19,7 @@ export type Scenarios = Readonly<Record<string, (stage: Stage) => Promise<void>>
 /** Milliseconds between two looks at the cluster, and until a wait fails. */
 const WAITING = { interval: 250, timeout: 240_000 };
 /** Milliseconds in which a controller would have reacted. */
-const REACTION = 2_000;
+const REACTION_MS = 2_000;
 
 /** What one scenario works with. */
 export class Stage implements Disposable {
@@ -32,7 +32,7 @@ export class Stage implements Disposable {
   /** Labels for the scenario's objects. */
   readonly labels: Readonly<Record<string, string>>;
   /** Selects the objects with those labels. */
-  readonly selection: Selection & { readonly labels: string };
+  readonly selection: ObjectSelection & { readonly labels: string };
   readonly #pause: Subject['pause'];
   readonly #stop = new AbortController();
 
@@ -91,7 +91,7 @@ export class Stage implements Disposable {
 
   /** Gives the controllers time, before a scenario expects that they have done nothing. */
   async idle(): Promise<void> {
-    await this.#pause(REACTION);
+    await this.#pause(REACTION_MS);
   }
 
   [Symbol.dispose](): void {

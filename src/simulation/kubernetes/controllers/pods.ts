@@ -5,7 +5,7 @@ import { Refusal } from '../objects.ts';
 import type { ControllerContext } from './context.ts';
 
 /** Milliseconds until a controller tries again although nothing has changed: its longest backoff. */
-const RETRY = 1_000_000;
+const RETRY_MS = 1_000_000;
 
 /**
  * Creates the pod of a Job or StatefulSet. A refusal is recorded as an event of that owner.
@@ -30,7 +30,7 @@ export function tryToCreatePod(
       ...{ type: 'Warning', reason: 'FailedCreate', note: `${preamble}: ${error.message}` },
       deprecatedLastTimestamp: api.now(),
     });
-    wakeAt(now + RETRY);
+    wakeAt(now + RETRY_MS);
     return false;
   }
 }

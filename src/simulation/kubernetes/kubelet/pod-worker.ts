@@ -20,7 +20,7 @@ export interface NodeContext extends InputSources {
 }
 
 /** Milliseconds until a readiness probe notices a change. */
-const PROBE_PERIOD = 2_000;
+const PROBE_PERIOD_MS = 2_000;
 /** Milliseconds until Kubernetes notices a dead node, and from then until it deletes its pods. */
 const [NODE_GRACE, TOLERATION] = [50_000, 300_000];
 const RESTART_BACKOFF = { first: 10_000, longest: 300_000 };
@@ -123,7 +123,7 @@ export class PodWorker {
     };
     this.container = runtime({
       ...{ pod, spec, volume: this.#volume, ...input },
-      setReady: (isReady) => clock.after(PROBE_PERIOD, () => probed(isReady)),
+      setReady: (isReady) => clock.after(PROBE_PERIOD_MS, () => probed(isReady)),
       exited: (code) => clock.after(0, () => this.#exited(code, startedAt)),
     });
   }

@@ -22,12 +22,12 @@ import {
   isUnused,
   mayFail,
   type FoundBackup,
-  type Search,
+  type StoreSearch,
 } from './search.ts';
-import { locationOf } from './state.ts';
+import { searchedFolder } from './state.ts';
 
 /** How far `spec.initFrom` is: a reason of its condition. */
-export interface Verdict {
+export interface InitProgress {
   readonly reason: keyof typeof INIT_CONDITIONS.Initialized.reasons;
   readonly message: string;
   readonly backup?: FoundBackup | undefined;
@@ -43,15 +43,15 @@ export interface Verdict {
  * What the searches allow: `Restoring`, `StartedEmpty`, or the first reason to wait.
  * @param isKeyLoaded whether a user has loaded a saved seal key
  */
-export function verdictOf(
+export function initProgressOf(
   ctx: ReadContext,
-  searches: readonly Search[],
+  searches: readonly StoreSearch[],
   keys: SealKeys,
   isKeyLoaded: boolean,
-): Verdict {
+): InitProgress {
   const [first, ...others] = searches;
   if (first === undefined) return { reason: 'StartedEmpty', message: 'spec.initFrom was removed' };
-  if (isUnused(first)) return verdictOnUnusedSource(ctx, first, others, isKeyLoaded);
+  if (isUnused(first)) return progressOfUnusedSource(ctx, first, others, isKeyLoaded);
   const backup = foundBy(first);
   if (backup === undefined) return withKeyNote(ctx, unfinishedSearch(ctx, first), keys);
 
@@ -75,21 +75,26 @@ export function verdictOf(
   // Can this cluster start with it?
   const obstacle = misfit(ctx, backup, keys) ?? oldClusterRunning(ctx, first, backup);
   const failed = relevant.filter((search) => foundBy(search) === undefined && !isUnused(search));
-  const unchecked = failed.map((search) => locationOf(ctx, search)).join(' and ') || undefined;
+  const unchecked = failed.map((search) => searchedFolder(ctx, search)).join(' and ') || undefined;
   const message = `starting the first member for ${backup.key}`;
   return { reason: 'Restoring', message, ...obstacle, backup, unchecked };
 }
 
 /** A wait for a person to name a backup. */
-function offerChoice(reason: Verdict['reason'], message: string, choice: InitChoice = {}): Verdict {
+function offerChoice(reason: InitProgress['reason'], message: string, choice: InitChoice = {}): InitProgress {
   return { reason, message, choice };
 }
 
 /** A copy that cannot be searched is no cause for doubt while the folder that it is made from has backups. */
-function withoutFailedCopies(ctx: ReadContext, first: Search, others: readonly Search[]): readonly Search[] {
+function withoutFailedCopies(
+  ctx: ReadContext,
+  first: StoreSearch,
+  others: readonly StoreSearch[],
+): readonly StoreSearch[] {
   if (ctx.spec.backup === undefined) return others;
-  const own = locationOf(ctx, { ...first, source: {} });
-  if (![first, ...others].some((search) => foundBy(search) && locationOf(ctx, search) === own)) return others;
+  const own = searchedFolder(ctx, { ...first, source: {} });
+  if (![first, ...others].some((search) => foundBy(search) && searchedFolder(ctx, search) === own))
+    return others;
   return others.filter((search) => {
     const { copy } = search.source;
     if (copy === undefined || copy === first.source.copy) return true;
@@ -98,13 +103,13 @@ function withoutFailedCopies(ctx: ReadContext, first: Search, others: readonly S
 }
 
 /** The latest backup may have discarded data, or lack some that an earlier one has. */
-function reportedDoubt(backup: FoundBackup): Verdict | undefined {
+function reportedDoubt(backup: FoundBackup): InitProgress | undefined {
   const doubt = doubtIn(backup);
   return doubt && offerChoice('SourceUnusable', `${backup.key} ${describeDoubt(doubt, backup.key)}`);
 }
 
 /** A restore from a copy is recorded only there, and a copy may lack the record of the first store. */
-function discardedElsewhere(first: Search, other: Search): Verdict | undefined {
+function discardedElsewhere(first: StoreSearch, other: StoreSearch): InitProgress | undefined {
   const [backup, latest] = [foundBy(first), foundBy(other)];
   if (backup === undefined || latest?.discarded === undefined) return undefined;
   const { restored } = latest.discarded;
@@ -120,7 +125,7 @@ export function neededKeys({ sealKeyId, rootSealKeyId }: FoundBackup): string[] 
 }
 
 /** The wait for a seal key whose Secret is missing. */
-export function missingKey({ names }: ReadContext, backup?: FoundBackup): Verdict {
+export function missingKey({ names }: ReadContext, backup?: FoundBackup): InitProgress {
   const needs = backup
     ? `${backup.key} needs seal key ${neededKeys(backup).join(' and ')}`.trim()
     : 'backups need their seal key';
@@ -140,16 +145,16 @@ export function loadHint({ namespace }: ReadContext['names']): string {
 function newerBackupIn(
   ctx: ReadContext,
   backup: FoundBackup,
-  own: Search,
+  own: StoreSearch,
   isOptional: boolean,
-): Verdict | undefined {
+): InitProgress | undefined {
   if (isUnused(own)) return undefined;
   const latest = foundBy(own);
   if (latest === undefined) {
     const open = unfinishedSearch(ctx, own);
     if (open.reason === 'Searching') return open;
     if (isOptional && !MAY_HAVE_BACKUPS.has(failureCode(own))) return undefined;
-    const says = `cannot rule out later backups in ${locationOf(ctx, own)}: ${open.message}`;
+    const says = `cannot rule out later backups in ${searchedFolder(ctx, own)}: ${open.message}`;
     return offerChoice(open.reason, says);
   }
   if (Date.parse(latest.started ?? '') <= Date.parse(backup.started ?? '')) return undefined;
@@ -159,7 +164,11 @@ function newerBackupIn(
 }
 
 /** The wait while the old cluster has, or may have, made a backup after the one that the user has confirmed. */
-function backupAfterChoice(ctx: ReadContext, chosen: FoundBackup, search: Search): Verdict | undefined {
+function backupAfterChoice(
+  ctx: ReadContext,
+  chosen: FoundBackup,
+  search: StoreSearch,
+): InitProgress | undefined {
   const { key, started = '' } = chosen;
   const latest = foundBy(search);
   if (latest === undefined) {
@@ -173,11 +182,11 @@ function backupAfterChoice(ctx: ReadContext, chosen: FoundBackup, search: Search
 }
 
 /** The wait for a search that runs, or has failed. */
-function unfinishedSearch(ctx: ReadContext, search: Search): Verdict {
+function unfinishedSearch(ctx: ReadContext, search: StoreSearch): InitProgress {
   const { run, problem = search.stuck } = search;
   if (problem !== undefined) return { reason: 'SourceUnusable', message: problem };
   if (run?.outcome === undefined)
-    return { reason: 'Searching', message: `looking for the backup in ${locationOf(ctx, search)}` };
+    return { reason: 'Searching', message: `looking for the backup in ${searchedFolder(ctx, search)}` };
   const failure = problemOf(run.outcome) ?? { code: 'report-lost', message: 'its report names no backup' };
   const choice = reportedChoice(ctx, search);
   // The hint then ends with the same candidates as text, with commands for a cluster that runs.
@@ -197,7 +206,7 @@ const MAY_HAVE_BACKUPS: ReadonlySet<string | undefined> = new Set([
 ]);
 
 /** Whether another backup of the same store may do. */
-function isAboutOneBackup({ spec }: ReadContext, { run }: Search, code: string): boolean {
+function isAboutOneBackup({ spec }: ReadContext, { run }: StoreSearch, code: string): boolean {
   if (code !== 'config') return MAY_HAVE_BACKUPS.has(code);
   // `config` is also the code of a wrong region or of malformed credentials. An earlier executor does not report which it is.
   return run?.outcome?.report?.ambiguous === true || spec.backup?.executorImage !== undefined;
@@ -217,21 +226,21 @@ function whatSelects(ctx: ReadContext, code: string): string {
 }
 
 /** Names everything that is missing at once. */
-function withKeyNote({ spec }: ReadContext, verdict: Verdict, keys: SealKeys): Verdict {
+function withKeyNote({ spec }: ReadContext, progress: InitProgress, keys: SealKeys): InitProgress {
   // Without a backup, `ifNone: Initialize` needs no saved seal key.
-  const hasBackup = (verdict.choice?.candidates?.length ?? 0) > 0;
+  const hasBackup = (progress.choice?.candidates?.length ?? 0) > 0;
   const isNeeded = keys.state === 'missing' && (hasBackup || spec.initFrom?.ifNone === 'Fail');
-  return verdict.reason === 'SourceUnusable' && isNeeded ? { ...verdict, lacksSealKey: true } : verdict;
+  return progress.reason === 'SourceUnusable' && isNeeded ? { ...progress, lacksSealKey: true } : progress;
 }
 
 /** The source never had a backup. A copy is not used unasked, since it may lack the latest backups. */
-function verdictOnUnusedSource(
+function progressOfUnusedSource(
   ctx: ReadContext,
-  first: Search,
-  others: readonly Search[],
+  first: StoreSearch,
+  others: readonly StoreSearch[],
   isKeyLoaded: boolean,
-): Verdict {
-  const none = `there is no backup in ${locationOf(ctx, first)}`;
+): InitProgress {
+  const none = `there is no backup in ${searchedFolder(ctx, first)}`;
   const usable = others.filter(foundBy).map((search) => {
     const { copy } = search.source;
     return `${copy === undefined ? 'spec.backup.target' : `copy ${copy}`} has ${foundBy(search)?.key ?? ''}`;
@@ -242,8 +251,8 @@ function verdictOnUnusedSource(
   }
   const open = others.find((search) => !isUnused(search));
   if (open !== undefined) {
-    const verdict = unfinishedSearch(ctx, open);
-    return { ...verdict, choice: verdict.choice && choiceAmong(ctx, first, others) };
+    const progress = unfinishedSearch(ctx, open);
+    return { ...progress, choice: progress.choice && choiceAmong(ctx, first, others) };
   }
   const check = 'Check the bucket, pathPrefix, and the names of namespace and cluster';
   if (ctx.spec.initFrom?.ifNone !== 'Initialize') {
@@ -258,7 +267,7 @@ function verdictOnUnusedSource(
 }
 
 /** The wait while the backup does not fit the members that the spec describes. `initFrom` forces nothing. */
-function misfit(ctx: ReadContext, found: FoundBackup, keys: SealKeys): Verdict | undefined {
+function misfit(ctx: ReadContext, found: FoundBackup, keys: SealKeys): InitProgress | undefined {
   if (keys.state === 'missing') return missingKey(ctx, found);
   const { operator, names, spec } = ctx;
   const sealKeyIds = keys.state === 'elsewhere' ? undefined : keys.ids;
@@ -276,7 +285,11 @@ function misfit(ctx: ReadContext, found: FoundBackup, keys: SealKeys): Verdict |
   return { reason: 'SourceUnusable', message: `${found.key} ${message}. ${fix}` };
 }
 
-function wrongKey(names: ReadContext['names'], backup: FoundBackup, ids: readonly string[] = []): Verdict {
+function wrongKey(
+  names: ReadContext['names'],
+  backup: FoundBackup,
+  ids: readonly string[] = [],
+): InitProgress {
   const lacking = neededKeys(backup).filter((id) => !ids.includes(id));
   const message = `${backup.key} needs seal key ${lacking.join(' and ')}, but Secret ${names.unsealKey} has ${ids.join(' and ')}. ${loadHint(names)}`;
   return { reason: 'WrongSealKey', message };
@@ -286,14 +299,18 @@ function versionObstacle(
   { spec }: ReadContext,
   { key, openbaoVersion: made = '' }: FoundBackup,
   version = '',
-): Verdict {
+): InitProgress {
   const field = spec.image === undefined ? 'spec.version' : 'spec.image';
   const message = `${key} was made by OpenBao ${made}, but ${field} has ${version}. Raise it to ${made} or later`;
   return { reason: 'VersionTooOld', message };
 }
 
 /** The wait while the old cluster may still run. */
-function oldClusterRunning(ctx: ReadContext, first: Search, backup: FoundBackup): Verdict | undefined {
+function oldClusterRunning(
+  ctx: ReadContext,
+  first: StoreSearch,
+  backup: FoundBackup,
+): InitProgress | undefined {
   const [{ key }, { source }] = [backup, first];
   if (!isAfterCreation(ctx, backup) || source.key !== undefined || ctx.spec.network.isolated)
     return undefined;
