@@ -59,20 +59,24 @@ const LAYERS = {
   controller: ['model', 'manifests', 'openbao', 'cluster', 'restore', 'run'],
   executor: ['repository', 'maintenance', 'inspect', 'operations', 'config', 'cli'],
   kubectl: ['connection', 'redaction', 'state', 'diagnosis', 'jobs', 'live', 'rescue', 'render', 'commands'],
-  simulation: [
-    'machine',
-    'store',
-    'openbao',
-    'kubernetes',
-    'programs',
-    'world',
-    'model',
-    'people',
-    'history',
-    'checkers',
-    'run',
-  ],
 };
+
+/** The folders of simulation/, in the same kind of order. */
+const SIMULATION_LAYERS = [
+  'machine',
+  'store',
+  'openbao',
+  'kubernetes',
+  'programs',
+  'world',
+  'model',
+  'people',
+  'history',
+  'checkers',
+  'run',
+  'cli',
+  'tests',
+];
 
 const closedTo = (name) => [
   ...Object.keys(MODULES).filter((other) => other !== name && !MODULES[name].includes(other)),
@@ -88,9 +92,9 @@ const moduleBoundary = (name, open = OPEN_FILES[name] ?? []) => ({
 });
 
 /** The programs' tests import the simulation, so it runs the programs as bundles, and imports none of them. */
-const PROGRAMS_BOUNDARY = {
-  regex: '^(\\.\\./)+(controller|executor|kubectl|provisioner|main)/',
-  message: 'src/simulation may not import a program: their tests import it.',
+const SIMULATION_BOUNDARY = {
+  regex: '^(\\.\\./)+(src/(controller|executor|kubectl|provisioner|main)|integration)/',
+  message: 'simulation/ may import neither a program nor integration/: their tests import it.',
 };
 
 const boundary = (files, ...patterns) => ({
@@ -99,44 +103,31 @@ const boundary = (files, ...patterns) => ({
 });
 
 // One boundary per depth: src/openbao is open to all layers, and src/controller/openbao is not.
-const layerBoundaries = (name, layers) =>
+const layerBoundaries = (folder, layers, outerBoundary) =>
   layers.flatMap((layer, index) =>
     [1, 2].map((depth) => ({
-      ...boundary(
-        [`src/${name}/${layer}/${'*/'.repeat(depth - 1)}*.ts`],
-        name in MODULES ? moduleBoundary(name) : PROGRAMS_BOUNDARY,
-        {
-          regex: `^(\\.\\./){${depth}}(${[...layers.slice(index + 1), 'testing'].join('|')})/`,
-          message: `src/${name}/${layer} may import ${['itself', ...layers.slice(0, index)].join(', ')} and nothing else of src/${name}.`,
-        },
-      ),
+      ...boundary([`${folder}/${layer}/${'*/'.repeat(depth - 1)}*.ts`], outerBoundary, {
+        regex: `^(\\.\\./){${depth}}(${[...layers.slice(index + 1), 'testing'].join('|')})/`,
+        message: `Of ${folder}, ${layer} may import only ${['itself', ...layers.slice(0, index)].join(', ')}.`,
+      }),
       ignores: ['**/*.test.ts', '**/testing/*.ts'],
     })),
   );
 
 const boundaries = [
   ...Object.keys(MODULES).map((name) => boundary([`src/${name}/**/*.ts`], moduleBoundary(name))),
-  ...Object.entries(LAYERS).flatMap(([name, layers]) => layerBoundaries(name, layers)),
-  // The tree imports one way too: src/, emulators/, scripts/, integration/.
-  {
-    files: ['scripts/**/*.ts', 'emulators/**/*.ts'],
-    rules: {
-      'no-restricted-imports': [
-        'error',
-        {
-          patterns: [
-            {
-              regex: '^(\\.\\./)+integration/',
-              message: 'What needs the servers of tests belongs in integration/.',
-            },
-          ],
-        },
-      ],
-    },
-  },
+  ...Object.entries(LAYERS).flatMap(([name, layers]) =>
+    layerBoundaries(`src/${name}`, layers, moduleBoundary(name)),
+  ),
+  ...layerBoundaries('simulation', SIMULATION_LAYERS, SIMULATION_BOUNDARY),
+  // The tree imports one way too: src/, emulators/, scripts/, simulation/, integration/.
+  boundary(['scripts/**/*.ts', 'emulators/**/*.ts'], {
+    regex: '^(\\.\\./)+(simulation|integration)/',
+    message: 'What needs the fakes or the servers of tests belongs in simulation/ or integration/.',
+  }),
   {
     files: ['src/**/*.ts'],
-    ignores: ['src/simulation/**', '**/*.test.ts', '**/testing/*.ts'],
+    ignores: ['**/*.test.ts', '**/testing/*.ts'],
     rules: {
       '@typescript-eslint/no-restricted-imports': [
         'error',
@@ -145,6 +136,9 @@ const boundaries = [
     },
   },
 ];
+
+/** The files that must have docstrings, and no import cycles. */
+const PRODUCT_AND_SIMULATION = '{src,simulation}/**/*.ts';
 
 export default tseslint.config(
   { ignores: ['node_modules', 'dist', 'coverage'] },
@@ -168,7 +162,7 @@ export default tseslint.config(
     },
   },
   {
-    files: ['src/**/*.ts'],
+    files: [PRODUCT_AND_SIMULATION],
     ignores: ['**/*.test.ts'],
     rules: {
       'jsdoc/require-jsdoc': [
@@ -192,8 +186,10 @@ export default tseslint.config(
   },
   ...boundaries,
   {
-    files: ['src/**/*.ts'],
-    plugins: { local: { rules: { 'no-import-cycles': noImportCycles(`${import.meta.dirname}/src`) } } },
+    files: [PRODUCT_AND_SIMULATION],
+    plugins: {
+      local: { rules: { 'no-import-cycles': noImportCycles(import.meta.dirname, PRODUCT_AND_SIMULATION) } },
+    },
     rules: { 'local/no-import-cycles': 'error' },
   },
   {

@@ -39,16 +39,16 @@ export default {
   // With --coverage. V8 adds a third to the tests' processor time; Babel's instrumentation more than doubles it.
   coverageProvider: 'v8',
   // Files that no test loads count too.
-  collectCoverageFrom: ['src/**/*.ts', '!**/*.test.ts', '!**/testing/**', '!src/simulation/**'],
+  collectCoverageFrom: ['src/**/*.ts', '!**/*.test.ts', '!**/testing/**'],
   coverageReporters: ['json-summary', 'lcovonly', ['text', { file: 'coverage.txt' }]],
   projects: [
     {
       ...base,
       displayName: 'unit',
-      roots: ['<rootDir>/src', '<rootDir>/scripts', '<rootDir>/emulators'],
-      testPathIgnorePatterns: ['/node_modules/', '<rootDir>/scripts/simulation/'],
+      roots: ['<rootDir>/src', '<rootDir>/simulation', '<rootDir>/scripts', '<rootDir>/emulators'],
+      testPathIgnorePatterns: ['/node_modules/', '<rootDir>/simulation/tests/'],
     },
-    { ...base, displayName: 'simulation', roots: ['<rootDir>/scripts/simulation'] },
+    { ...base, displayName: 'simulation', roots: ['<rootDir>/simulation/tests'] },
     {
       ...base,
       displayName: 'integration',

@@ -9,6 +9,6 @@ test('finds the shortest import path, or none', () => {
 });
 
 test('imports of the sources are known by their files', () => {
-  const imports = importsIn(join(import.meta.dirname, '../src'));
+  const imports = importsIn(join(import.meta.dirname, '../src'), '**/*.ts');
   expect(imports.get('controller/cluster/reconcile.ts')).toContain('controller/model/context.ts');
 });

@@ -5,13 +5,13 @@ import type { Rule } from 'eslint';
 /** The files that each file imports, even if only types. */
 export type Imports = ReadonlyMap<string, readonly string[]>;
 
-/** The imports between the files of a folder, by their paths in it. */
-export function importsIn(folder: string): Imports {
+/** The imports of the files in a folder that match a pattern, by their paths in that folder. */
+export function importsIn(folder: string, pattern: string): Imports {
   const importsOf = (file: string): string[] =>
     [...readFileSync(join(folder, file), 'utf8').matchAll(/\b(?:from|import) '(\.[^']+)'/g)].map(
       ([, path = '']) => join(file, '..', path),
     );
-  return new Map(globSync('**/*.ts', { cwd: folder }).map((file) => [file, importsOf(file)]));
+  return new Map(globSync(pattern, { cwd: folder }).map((file) => [file, importsOf(file)]));
 }
 
 /** The shortest import path from one file to another, both included; undefined if there is none. */
@@ -27,8 +27,8 @@ export function pathBetween(from: string, to: string, imports: Imports): string[
   return chain;
 }
 
-/** An ESLint rule for the files of a folder: refuses imports that lead back to the file that they are in. */
-export function noImportCycles(folder: string): Rule.RuleModule {
+/** An ESLint rule for the files that match a pattern: it refuses imports that lead back to the file that they are in. */
+export function noImportCycles(folder: string, pattern: string): Rule.RuleModule {
   let imports: Imports | undefined;
   return {
     meta: { type: 'problem', schema: [], messages: { cycle: 'cycle of imports: {{chain}}' } },
@@ -36,7 +36,7 @@ export function noImportCycles(folder: string): Rule.RuleModule {
       ImportDeclaration: (node) => {
         const path = String(node.source.value);
         if (!path.startsWith('.')) return;
-        imports ??= importsIn(folder);
+        imports ??= importsIn(folder, pattern);
         const file = relative(folder, context.filename);
         const chain = pathBetween(join(file, '..', path), file, imports);
         if (chain === undefined) return;

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
-import { Bucket, type BucketOptions } from '../../src/simulation/store/bucket.ts';
-import { MemoryStore, type StoreClient } from '../../src/simulation/store/memory-store.ts';
+import { Bucket, type BucketOptions } from '../../simulation/store/bucket.ts';
+import { MemoryStore, type StoreClient } from '../../simulation/store/memory-store.ts';
 import { PART_SIZE } from './contract.ts';
 
 /** A bucket in memory with this machine's clock, which the real servers have too. */

@@ -1,5 +1,5 @@
 import { PutObjectCommand } from '@aws-sdk/client-s3';
-import type { Right } from '../../src/simulation/store/memory-store.ts';
+import type { Right } from '../../simulation/store/memory-store.ts';
 import type { ObjectStore } from '../../src/stores/store.ts';
 import { FaultProxy } from '../faults/proxy.ts';
 import type { MinioServer } from '../servers/minio.ts';

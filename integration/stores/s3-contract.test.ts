@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { text } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
 import { asFailure } from '../../src/base/failure.ts';
-import type { Right } from '../../src/simulation/store/memory-store.ts';
+import type { Right } from '../../simulation/store/memory-store.ts';
 import { isStoreFull } from '../../src/stores/failures.ts';
 import {
   isMarker,

@@ -3,17 +3,17 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { checksFor, testsFor } from './concerned.ts';
 
-const AVAILABLE = globSync('{src,scripts}/**/*.test.ts', { cwd: join(import.meta.dirname, '../..') });
-const CASES = 'scripts/simulation/cases.test.ts';
+const AVAILABLE = globSync('{src,simulation,scripts}/**/*.test.ts', { cwd: join(import.meta.dirname, '../..') });
+const CASES = 'simulation/tests/cases.test.ts';
 
 const edited = (...present: string[]) => ({ present, deleted: [] });
 
 test.each([
   ['src/executor/operations/backup/backup.ts', CASES],
   ['src/main/openbao-operator.ts', CASES],
-  ['src/simulation/known-violations.yaml', CASES],
-  ['src/simulation/history/history.ts', 'scripts/simulation/seeds.test.ts'],
-  ['scripts/simulate.ts', 'scripts/simulation/seeds.test.ts'],
+  ['simulation/known-violations.yaml', CASES],
+  ['simulation/history/history.ts', 'simulation/tests/seeds.test.ts'],
+  ['simulation/cli/simulate.ts', 'simulation/tests/seeds.test.ts'],
   ['scripts/testing/jest.ts', 'scripts/testing/run-tests.test.ts'],
   ['docs/outage/disasters.md', 'scripts/docs/disasters.test.ts'],
   ['Makefile', 'scripts/ci/workflows.test.ts'],
@@ -28,7 +28,7 @@ test.each([
 test('a changed page or unit test does not run the simulation, nor other tests of the programs', () => {
   const own = 'src/archive/archive.test.ts';
   const tests = testsFor(edited('README.md', own), AVAILABLE, [own]);
-  expect(tests.filter((file) => /^(src|scripts\/simulation)\//.test(file))).toEqual([own]);
+  expect(tests.filter((file) => /^(src|simulation)\//.test(file))).toEqual([own]);
 });
 
 test('lint gets the changed code, and format each changed file, never as an option', () => {

@@ -9,8 +9,8 @@ const BEYOND_IMPORTS: readonly { readonly changed: RegExp; readonly tests: RegEx
   // They hold the manual, the workflows and the lists of promises and of slow files to the whole tree.
   { changed: /./, tests: /^scripts\/(docs\/|ci\/|conformance\/|testing\/selection\.)/ },
   // The cases run the programs as bundles, with the files that no unit test imports.
-  { changed: /^src\/(?!.*\.test\.ts$)/, tests: /^scripts\/simulation\/cases\./ },
-  { changed: /^(src|scripts)\/simulat(?!.*\.test\.ts$)/, tests: /^scripts\/simulation\/(?!determinism\.)/ },
+  { changed: /^src\/(?!.*\.test\.ts$)/, tests: /^simulation\/tests\/cases\./ },
+  { changed: /^simulation\/(?!.*\.test\.ts$)/, tests: /^simulation\/tests\/(?!determinism\.)/ },
   {
     changed: /^scripts\/(run-tests\.ts|testing\/(?!slow-files\.|.*\.test\.ts$))/,
     tests: /^scripts\/testing\//,

@@ -27,7 +27,7 @@ export function idsIn(name: string): readonly string[] {
  * @throws if a helper declares such a test: no result would show that the files that call it did not run
  */
 export function testFiles(root = ROOT): ReadonlyMap<string, readonly string[]> {
-  const files = globSync('{src,scripts,integration}/**/*.ts', { cwd: root }).sort();
+  const files = globSync('{src,simulation,scripts,integration}/**/*.ts', { cwd: root }).sort();
   const found = files.map((file): [string, string[]] => {
     const names = readFileSync(join(root, file), 'utf8').matchAll(IDS_IN_SOURCE);
     return [file, [...new Set([...names].flatMap(([, ids = '']) => ids.split(', ')))]];

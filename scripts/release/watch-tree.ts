@@ -6,7 +6,7 @@ import { gitFiles } from '../git-files.ts';
 const ROOT = join(import.meta.dirname, '../..');
 
 /** Folders whose files are built or tested whether or not Git knows them. */
-const SOURCES = ['chart', 'emulators', 'integration', 'scripts', 'src'];
+const SOURCES = ['chart', 'emulators', 'integration', 'scripts', 'simulation', 'src'];
 
 function foldersOf(path: string): string[] {
   const folder = dirname(path);

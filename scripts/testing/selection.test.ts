@@ -20,7 +20,7 @@ describe('the list of slow files', () => {
     'integration/executor/released-backups.test.ts',
     'integration/executor/retention.test.ts',
     'integration/clone/fresh-copy.test.ts',
-    'scripts/simulation/cases.test.ts',
+    'simulation/tests/cases.test.ts',
   ])('keeps %s in every run', (file) => {
     expect(SLOW_FILES[file]).toBe('always');
   });

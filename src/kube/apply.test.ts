@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { ApiFixture } from '../simulation/kubernetes/api-fixture.ts';
+import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
 import { Applier, desired, matches } from './apply.ts';
 import { ServiceAccount } from './kinds.ts';
 import { stored } from './object.ts';

@@ -1,7 +1,7 @@
 import { text } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
-import { Bucket } from '../simulation/store/bucket.ts';
-import { MemoryStore } from '../simulation/store/memory-store.ts';
+import { Bucket } from '../../simulation/store/bucket.ts';
+import { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { AsOfStore } from './as-of-store.ts';
 import type { ObjectStore } from './store.ts';
 

@@ -4,8 +4,8 @@ import { Secret } from '../../kube/kinds.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf } from '../../model/names.ts';
-import { Refusal } from '../../simulation/kubernetes/objects.ts';
-import { FORBIDDEN } from '../../simulation/openbao/messages.ts';
+import { Refusal } from '../../../simulation/kubernetes/objects.ts';
+import { FORBIDDEN } from '../../../simulation/openbao/messages.ts';
 import { administratorRequests } from '../openbao/administrator.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 

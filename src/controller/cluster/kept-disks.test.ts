@@ -3,7 +3,7 @@ import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../kube/kind
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { memberNames } from '../../model/names.ts';
 import { RESCUED } from '../../model/old-volumes.ts';
-import type { Disk } from '../../simulation/openbao/disk.ts';
+import type { Disk } from '../../../simulation/openbao/disk.ts';
 import { RunningCluster, SEAL_KEY } from '../testing/running-cluster.ts';
 
 const ref = (name: string) => ({ namespace: 'team', name });

@@ -5,7 +5,7 @@ import { CronJob, PersistentVolumeClaim, Role, Secret, StatefulSet } from '../..
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf } from '../../model/names.ts';
 import { imageIn } from '../../model/server-pod.ts';
-import { merged } from '../../simulation/kubernetes/json.ts';
+import { merged } from '../../../simulation/kubernetes/json.ts';
 import { afterEachWrite, OperatorFixture } from '../testing/operator-fixture.ts';
 
 /** The mark of a volume with the data of a cluster that was set up to its end. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { Secret } from '../../kube/kinds.ts';
-import { keyringTerm, rootKeyIn } from '../../simulation/openbao/seal.ts';
+import { keyringTerm, rootKeyIn } from '../../../simulation/openbao/seal.ts';
 import type { SendToLeader } from '../model/openbao.ts';
 import type { OperatorFixture } from '../testing/operator-fixture.ts';
 import { acceptsSealKey, giveAdminToken, rolesOf, withLogins } from './testing/with-logins.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { Job, Pod } from '../../kube/kinds.ts';
-import { auditDevicesIn } from '../../simulation/openbao/audit.ts';
+import { auditDevicesIn } from '../../../simulation/openbao/audit.ts';
 import { staticKey } from '../testing/openbao-fixture.ts';
 import { initRequests } from '../testing/origin.ts';
 import { SEAL_KEY } from '../testing/running-cluster.ts';

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
 import { isReady } from '../../model/members.ts';
 import { digestOf } from '../../seal-keys/keys.ts';
-import type { Server } from '../../simulation/openbao/server.ts';
+import type { Server } from '../../../simulation/openbao/server.ts';
 import { staticKey } from '../testing/openbao-fixture.ts';
 import { type RunningCluster, SEAL_KEY } from '../testing/running-cluster.ts';
 import { RestoringCluster } from './testing/restoring-cluster.ts';

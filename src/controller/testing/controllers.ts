@@ -1,13 +1,13 @@
-import type { ApiServer } from '../../simulation/kubernetes/api-server.ts';
-import { syncCronJobs } from '../../simulation/kubernetes/controllers/cron-jobs.ts';
-import { collectGarbage } from '../../simulation/kubernetes/controllers/garbage.ts';
-import { syncJobs } from '../../simulation/kubernetes/controllers/jobs.ts';
-import { syncStatefulSets } from '../../simulation/kubernetes/controllers/stateful-sets.ts';
-import { syncVolumes } from '../../simulation/kubernetes/controllers/volumes.ts';
-import { Kubelet } from '../../simulation/kubernetes/kubelet/kubelet.ts';
-import type { Runtime } from '../../simulation/kubernetes/kubelet/runtime.ts';
-import { TokenSigner } from '../../simulation/kubernetes/tokens.ts';
-import type { SimulatedClock } from '../../simulation/machine/clock.ts';
+import type { ApiServer } from '../../../simulation/kubernetes/api-server.ts';
+import { syncCronJobs } from '../../../simulation/kubernetes/controllers/cron-jobs.ts';
+import { collectGarbage } from '../../../simulation/kubernetes/controllers/garbage.ts';
+import { syncJobs } from '../../../simulation/kubernetes/controllers/jobs.ts';
+import { syncStatefulSets } from '../../../simulation/kubernetes/controllers/stateful-sets.ts';
+import { syncVolumes } from '../../../simulation/kubernetes/controllers/volumes.ts';
+import { Kubelet } from '../../../simulation/kubernetes/kubelet/kubelet.ts';
+import type { Runtime } from '../../../simulation/kubernetes/kubelet/runtime.ts';
+import { TokenSigner } from '../../../simulation/kubernetes/tokens.ts';
+import type { SimulatedClock } from '../../../simulation/machine/clock.ts';
 
 /** Runs the simulated controllers and kubelet at the API server of a fixture, in the second after each change. */
 export function runControllers(api: ApiServer, clock: SimulatedClock, runtime: Runtime): Kubelet {

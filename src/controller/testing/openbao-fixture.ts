@@ -1,20 +1,20 @@
 import { digestOf } from '../../seal-keys/keys.ts';
 import type { StandIn } from '../../openbao/node.ts';
 import type { CannedResponse } from '../../openbao/testing/replay-server.ts';
-import type { SimulatedClock } from '../../simulation/machine/clock.ts';
-import type { Disk } from '../../simulation/openbao/disk.ts';
+import type { SimulatedClock } from '../../../simulation/machine/clock.ts';
+import type { Disk } from '../../../simulation/openbao/disk.ts';
 import {
   type Fields,
   NOT_FOUND,
   type Request,
   type Response,
   routeOf,
-} from '../../simulation/openbao/messages.ts';
-import type { OpenBao } from '../../simulation/openbao/openbao.ts';
-import { type SealKey, sealKeyOf } from '../../simulation/openbao/seal.ts';
-import { type Server, type ServerSettings, VERSION } from '../../simulation/openbao/server.ts';
-import { below } from '../../simulation/openbao/storage.ts';
-import { type Token, TOKENS } from '../../simulation/openbao/tokens.ts';
+} from '../../../simulation/openbao/messages.ts';
+import type { OpenBao } from '../../../simulation/openbao/openbao.ts';
+import { type SealKey, sealKeyOf } from '../../../simulation/openbao/seal.ts';
+import { type Server, type ServerSettings, VERSION } from '../../../simulation/openbao/server.ts';
+import { below } from '../../../simulation/openbao/storage.ts';
+import { type Token, TOKENS } from '../../../simulation/openbao/tokens.ts';
 import type { Peer } from '../model/openbao.ts';
 import { DirectNode, type SentRequest } from './direct-node.ts';
 import { initRequests, type Origin } from './origin.ts';

@@ -22,11 +22,11 @@ import {
 } from '../../kube/kinds.ts';
 import { type Kind, type KubeObject, refOf, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
-import { isSelected } from '../../simulation/kubernetes/selectors.ts';
-import { SimulatedClock } from '../../simulation/machine/clock.ts';
-import { claimsSignedBy } from '../../simulation/machine/jwt.ts';
-import { OpenBao } from '../../simulation/openbao/openbao.ts';
+import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
+import { isSelected } from '../../../simulation/kubernetes/selectors.ts';
+import { SimulatedClock } from '../../../simulation/machine/clock.ts';
+import { claimsSignedBy } from '../../../simulation/machine/jwt.ts';
+import { OpenBao } from '../../../simulation/openbao/openbao.ts';
 import { reconcileCluster } from '../cluster/reconcile.ts';
 import { MaintenanceSchedule } from '../model/maintenance-schedule.ts';
 import { isReady } from '../../model/members.ts';

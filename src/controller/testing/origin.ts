@@ -1,6 +1,6 @@
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
-import type { Fields } from '../../simulation/openbao/messages.ts';
-import type { InitRequest } from '../../simulation/openbao/server.ts';
+import type { Fields } from '../../../simulation/openbao/messages.ts';
+import type { InitRequest } from '../../../simulation/openbao/server.ts';
 import { contentOf } from '../manifests/configuration.ts';
 import {
   ALL_RIGHTS,

@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import type { RetentionPolicy } from '../../history/retention.ts';
-import type { MemoryStore } from '../../simulation/store/memory-store.ts';
+import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../archive/keys.ts';
 import { LATEST, selectBackup } from '../repository/select.ts';
 import { addBackup, ago, emptyStore, NOW, repositoryIn, snapshotsIn } from '../testing/backups.ts';

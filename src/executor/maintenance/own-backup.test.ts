@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
-import type { MemoryStore } from '../../simulation/store/memory-store.ts';
+import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
 import { selectBackup } from '../repository/select.ts';
 import { backup, NOW, repositoryIn, snapshotsIn, storeWith } from '../testing/backups.ts';

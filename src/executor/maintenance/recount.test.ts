@@ -6,7 +6,7 @@ import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
 import { readState } from '../../archive/testing/read-state.ts';
 import { DAY_MS } from '../../history/testing/days.ts';
 import { evaluateLatest } from '../../history/verdict.ts';
-import type { MemoryStore } from '../../simulation/store/memory-store.ts';
+import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { backup, emptyStore, NOW, repositoryIn } from '../testing/backups.ts';
 import { runMaintenance } from './maintenance.ts';
 

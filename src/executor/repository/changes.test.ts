@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { Bucket } from '../../simulation/store/bucket.ts';
-import type { MemoryStore } from '../../simulation/store/memory-store.ts';
+import { Bucket } from '../../../simulation/store/bucket.ts';
+import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../archive/keys.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import type { FolderChanges } from './changes.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { MemoryStore } from '../../simulation/store/memory-store.ts';
+import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { describeOtherClusters } from './foreign-snapshots.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { asFailure, Failure, sentence, type FailureCode } from '../../base/failure.ts';
-import type { MemoryStore } from '../../simulation/store/memory-store.ts';
+import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../archive/keys.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
 import { backupsToTry, selectBackup, LATEST, type BackupQuery } from './select.ts';

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
-import { Bucket } from '../../simulation/store/bucket.ts';
-import { MemoryStore } from '../../simulation/store/memory-store.ts';
+import { Bucket } from '../../../simulation/store/bucket.ts';
+import { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../archive/keys.ts';
 import { describeArchive, type BackupManifest } from '../../archive/manifest.ts';
 import { pack, snapshotFiles } from '../../archive/testing/generate.ts';

@@ -1,4 +1,4 @@
-import type { MemoryStore } from '../../simulation/store/memory-store.ts';
+import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import type { Limits } from '../../history/retention-limits.ts';
 import { copyBackups, type CopyInput, type CopyResult } from '../operations/copy/copy.ts';
 import { selectBackup } from '../repository/select.ts';

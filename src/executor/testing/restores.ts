@@ -1,4 +1,4 @@
-import type { MemoryStore } from '../../simulation/store/memory-store.ts';
+import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { startRecord } from '../operations/restore/records.ts';
 import { repositoryIn } from './backups.ts';
 

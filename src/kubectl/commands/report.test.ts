@@ -6,7 +6,7 @@ import { expect, test } from '@jest/globals';
 import { KubeEvent, PersistentVolumeClaim } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf } from '../../model/names.ts';
-import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
+import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
 import { collectReport, writeReport } from './report.ts';
 
 const metadata = (name: string, labels = {}) => ({

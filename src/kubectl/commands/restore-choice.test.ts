@@ -4,7 +4,7 @@ import { asFailure, Failure } from '../../base/failure.ts';
 import { keyOfDay, TWO_LOSSES } from '../../health/testing/verdicts.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
-import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
+import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
 import { wordOffer } from '../../advice/advice.ts';
 import { reportedFailure } from '../jobs/exec-executor.ts';
 import { addCommands, rootCommand } from '../program.ts';

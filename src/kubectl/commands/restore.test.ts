@@ -5,7 +5,7 @@ import type { BackupMade } from '../../health/history.ts';
 import type { Words } from '../../base/words.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { AS_LATEST, OpenBaoRestores } from '../../model/restores.ts';
-import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
+import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
 import { requireNotDiscarded } from '../state/choose-backup.ts';
 import { choose, FLAGS_ONLY } from '../testing/choices.ts';
 import { describePreviewCommand, describeRestore } from '../render/restore.ts';

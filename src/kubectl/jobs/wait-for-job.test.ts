@@ -1,7 +1,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { Job, Pod } from '../../kube/kinds.ts';
-import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
-import type { Given } from '../../simulation/kubernetes/api-server.ts';
+import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
+import type { Given } from '../../../simulation/kubernetes/api-server.ts';
 import type { Words } from '../../base/words.ts';
 import { untilRuns, untilTurnOf } from './wait-for-job.ts';
 

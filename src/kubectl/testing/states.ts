@@ -5,8 +5,8 @@ import { merge } from '../../api/testing/examples.ts';
 import { KubeFailure } from '../../kube/failure.ts';
 import { Deployment, Pod } from '../../kube/kinds.ts';
 import { labelsOf } from '../../model/names.ts';
-import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
-import type { Given } from '../../simulation/kubernetes/api-server.ts';
+import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
+import type { Given } from '../../../simulation/kubernetes/api-server.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 
 type Recorded = Pick<ClusterState, 'cluster' | 'pods'> & { readonly now: string };

@@ -5,7 +5,7 @@ import { CronJob, Job, Pod, Secret, StatefulSet } from '../../../kube/kinds.ts';
 import type { Kind, KubeObject } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { OpenBaoRestores } from '../../../model/restores.ts';
-import { Refusal } from '../../../simulation/kubernetes/objects.ts';
+import { Refusal } from '../../../../simulation/kubernetes/objects.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
 /** Has Kubernetes refuse to write objects of a kind. */

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { buffer, json } from 'node:stream/consumers';
-import { MemoryStore } from '../../../simulation/store/memory-store.ts';
+import { MemoryStore } from '../../../../simulation/store/memory-store.ts';
 import { acceptedKey } from '../../../archive/keys.ts';
 import { selectBackup } from '../../repository/select.ts';
 import {

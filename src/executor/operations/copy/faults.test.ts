@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { Failure } from '../../../base/failure.ts';
-import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
+import type { MemoryStore } from '../../../../simulation/store/memory-store.ts';
 import type { Limits } from '../../../history/retention-limits.ts';
 import { evaluateLatest } from '../../../history/verdict.ts';
 import { previewPlan } from '../../maintenance/plan.ts';

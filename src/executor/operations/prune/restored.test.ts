@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
+import type { MemoryStore } from '../../../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../../archive/keys.ts';
 import { previewPlan } from '../../maintenance/plan.ts';
 import { evaluateLatest } from '../../../history/verdict.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
+import type { MemoryStore } from '../../../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../../archive/keys.ts';
 import { evaluateLatest } from '../../../history/verdict.ts';
 import { applyPlan } from '../../maintenance/apply-plan.ts';

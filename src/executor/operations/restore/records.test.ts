@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { Failure } from '../../../base/failure.ts';
 import { evaluateLatest } from '../../../history/verdict.ts';
-import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
+import type { MemoryStore } from '../../../../simulation/store/memory-store.ts';
 import { addBackup, ago, emptyStore, NOW, repositoryIn, snapshotsIn } from '../../testing/backups.ts';
 import { HOUR, signal, stores, writes } from '../../testing/copies.ts';
 import { prune } from '../prune/prune.ts';

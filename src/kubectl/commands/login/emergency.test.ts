@@ -10,7 +10,7 @@ import {
   encryptToken,
   type EmergencyResponse,
 } from '../../../model/emergency-login.ts';
-import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
+import { ApiFixture } from '../../../../simulation/kubernetes/api-fixture.ts';
 import type { Access } from '../../connection/access.ts';
 import { checkEmergencyLogin, requestEmergencyToken } from './emergency.ts';
 import { adviceWithoutPassword } from './command.ts';

@@ -12,7 +12,7 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { SERVER } from '../../../model/server-pod.ts';
 import { OTHER_KEYS, SEALED_BY } from '../../../seal-keys/volume-keys.ts';
-import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
+import { ApiFixture } from '../../../../simulation/kubernetes/api-fixture.ts';
 import { describeLoad } from './describe-load.ts';
 import { readSealKeyState, readSealKeyFile, type ReadMemberKeys } from './read.ts';
 import { findKeyOwner, loadSealKeys, untilKeyNoticed } from './load.ts';

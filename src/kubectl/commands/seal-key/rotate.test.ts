@@ -9,7 +9,7 @@ import type { Stored } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { ROTATION } from '../../../seal-keys/rotation.ts';
 import { digestOf } from '../../../seal-keys/keys.ts';
-import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
+import { ApiFixture } from '../../../../simulation/kubernetes/api-fixture.ts';
 import type { Words } from '../../../base/words.ts';
 import { readSealKeyFile } from './read.ts';
 import { readRotationState } from './follow.ts';

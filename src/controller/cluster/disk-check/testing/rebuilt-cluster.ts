@@ -7,8 +7,8 @@ import { CronJob, Job, PersistentVolumeClaim, Pod, Service, StatefulSet } from '
 import { OpenBaoClusters } from '../../../../model/clusters.ts';
 import { jobFromCronJob } from '../../../../model/job-from-cron-job.ts';
 import { OpenBaoRestores } from '../../../../model/restores.ts';
-import { isSelected } from '../../../../simulation/kubernetes/selectors.ts';
-import type { Disk } from '../../../../simulation/openbao/disk.ts';
+import { isSelected } from '../../../../../simulation/kubernetes/selectors.ts';
+import type { Disk } from '../../../../../simulation/openbao/disk.ts';
 import { reconcileRestore } from '../../../restore/reconcile.ts';
 import { RunningCluster, type SpecFields } from '../../../testing/running-cluster.ts';
 
